@@ -23,7 +23,7 @@ Result<std::unique_ptr<AgentChannel>> AgentChannel::Connect(EventLoop& loop,
   address.sun_family = AF_UNIX;
   const std::string path = socket.string();
   if (path.size() >= sizeof(address.sun_path)) {
-    return Fail(Code::kInvalid, "{} is too long for the path of a socket", path);
+    return Fail(Code::kInvalid, "{} is too long for a socket path", path);
   }
   path.copy(address.sun_path, path.size());
   FileDescriptor end(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));

@@ -77,13 +77,14 @@ std::optional<Result<json>> AgentPacketReader::Next() {
     const std::size_t here = std::min(length, held());
     at_ += here;
     skip_ = length - here;
-    return Fail(Code::kTooLarge, "a packet of {} bytes, and {} is the most", length, kMaxPacket);
+    return Fail(Code::kTooLarge, "a packet of {} bytes exceeds the maximum of {}", length,
+                kMaxPacket);
   }
   if (held() < *body_) return std::nullopt;
   const std::string_view body = Rest().substr(0, *body_);
   at_ += *std::exchange(body_, std::nullopt);
   PlainFields fields;
-  if (!json::sax_parse(body, &fields)) return Fail(Code::kCorrupt, "a packet that is no object");
+  if (!json::sax_parse(body, &fields)) return Fail(Code::kCorrupt, "a packet is not a JSON object");
   return fields.Take();
 }
 

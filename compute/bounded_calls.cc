@@ -9,10 +9,10 @@ namespace sf::compute {
 Result<void> BoundedCalls::Admit(const std::string& key) const {
   const std::lock_guard lock(shared_->mutex);
   if (shared_->abandoned.contains(key)) {
-    return Fail(Code::kUnavailable, "an earlier call about {} has not been answered yet", key);
+    return Fail(Code::kUnavailable, "still waiting for an earlier request ({})", key);
   }
   if (shared_->abandoned.size() >= most_abandoned_) {
-    return Fail(Code::kUnavailable, "{} earlier calls have not been answered yet", most_abandoned_);
+    return Fail(Code::kUnavailable, "still waiting for {} earlier requests", most_abandoned_);
   }
   return {};
 }
@@ -21,13 +21,13 @@ Result<void> BoundedCalls::Begin(std::function<void()> body) {
   try {
     std::thread(std::move(body)).detach();
   } catch (const std::system_error& error) {
-    return Fail(Code::kUnavailable, "no thread for another call: {}", error.what());
+    return Fail(Code::kUnavailable, "cannot start a thread for the request: {}", error.what());
   }
   return {};
 }
 
 tl::unexpected<Error> BoundedCalls::GivenUp(const std::string& key) const {
-  return Fail(Code::kUnavailable, "no answer within {} s about {}; the call may still take effect",
+  return Fail(Code::kUnavailable, "no answer within {} s ({}); the request may still take effect",
               std::chrono::duration<double>(patience_).count(), key);
 }
 

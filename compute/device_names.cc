@@ -70,8 +70,7 @@ Result<DeviceLayout> AssignDevices(std::span<const DiskRequest> disks, Machine m
                                    bool config_drive) {
   const std::size_t total = disks.size() + (config_drive ? 1 : 0);
   if (total > kMaxDisks) {
-    return Fail(Code::kInvalid, "{} disks are more than the {} that can be named", total,
-                kMaxDisks);
+    return Fail(Code::kInvalid, "too many disks: {} (the maximum is {})", total, kMaxDisks);
   }
   DeviceLayout layout;
   std::size_t position = 0;
@@ -81,7 +80,9 @@ Result<DeviceLayout> AssignDevices(std::span<const DiskRequest> disks, Machine m
     if (config_drive && position == 1) ++position;
     const Bus bus = BusOf(request, machine);
     if (bus == Bus::kIde && ide_position == kMaxIdeDisks) {
-      return Fail(Code::kInvalid, "more than {} cdroms without a bus of their own", kMaxIdeDisks);
+      return Fail(Code::kInvalid,
+                  "at most {} cdroms can use the default bus; specify a bus for the others",
+                  kMaxIdeDisks);
     }
     const auto letter = 'a' + (bus == Bus::kIde ? ide_position++ : static_cast<int>(position));
     layout.disks.push_back(

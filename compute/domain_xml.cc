@@ -133,7 +133,7 @@ std::string_view MissingSections(const DomainSpec& spec, const std::string& xml)
 Result<void> CheckHasSections(const DomainSpec& spec, const std::string& xml) {
   const std::string_view missing = MissingSections(spec, xml);
   if (missing.empty()) return {};
-  return Fail(Code::kConflict, "the node's copy of domain.xml lacks the lines in {}", missing);
+  return Fail(Code::kConflict, "the node's copy of domain.xml is missing the sections {}", missing);
 }
 
 /// The limit is not in domain.xml, because operators can replace that.
@@ -266,8 +266,8 @@ Result<void> CheckDomainTemplate(const Templates& templates, Architecture archit
   // In a copy of the template from before there were taps, guests could send without rules.
   if (xml.find("dev='" + most.interfaces[0].tap + "' managed='no'") == std::string::npos) {
     return Fail(Code::kInvalid,
-                "template domain.xml: an interface is to have <target dev='{{{{tap}}}}' "
-                "managed='no'/>, the device that has the rules for its guest");
+                "template domain.xml: each interface must have <target dev='{{{{tap}}}}' "
+                "managed='no'/>, the device that filters the guest's traffic");
   }
   TRY(CopyXml({{"vda", "/copy"}}, templates));
   return {};

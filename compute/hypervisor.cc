@@ -194,7 +194,7 @@ Hypervisor::Hypervisor(std::string uri, const std::string& cluster_id,
 Hypervisor::~Hypervisor() = default;
 
 Result<std::map<InstanceId, DomainState>> Hypervisor::List() {
-  return link_->ReadDomains("the list of domains", VIR_DOMAIN_STATS_STATE, /*which=*/0,
+  return link_->ReadDomains("domain list", VIR_DOMAIN_STATS_STATE, /*which=*/0,
                             [](std::span<virTypedParameter> figures) {
                               const int count = static_cast<int>(figures.size());
                               int state = VIR_DOMAIN_NOSTATE;
@@ -274,7 +274,7 @@ Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {
 
 Result<void> Hypervisor::PowerOn(const InstanceId& id) {
   auto started = Change(*link_, id,
-                        {.verb = "switched on",
+                        {.verb = "powered on",
                          .from = {Power::kOff, Power::kCrashed},
                          .done = {Power::kOn},
                          .act = &Create,
@@ -285,7 +285,7 @@ Result<void> Hypervisor::PowerOn(const InstanceId& id) {
 
 Result<void> Hypervisor::PowerOff(const InstanceId& id) {
   return Change(*link_, id,
-                {.verb = "switched off",
+                {.verb = "powered off",
                  .from = {Power::kOn, Power::kPaused},
                  .done = {Power::kOff, Power::kCrashed},
                  .act = virDomainDestroy,
@@ -294,7 +294,7 @@ Result<void> Hypervisor::PowerOff(const InstanceId& id) {
 
 Result<void> Hypervisor::ShutDown(const InstanceId& id) {
   return Change(*link_, id,
-                {.verb = "told to shut down",
+                {.verb = "shut down",
                  .from = {Power::kOn},
                  .done = {Power::kOff, Power::kCrashed},
                  .act = [](virDomainPtr domain) {
@@ -305,7 +305,7 @@ Result<void> Hypervisor::ShutDown(const InstanceId& id) {
 Result<void> Hypervisor::RebootSoft(const InstanceId& id) {
   return Change(
       *link_, id,
-      {.verb = "told to reboot", .from = {Power::kOn}, .done = {}, .act = [](virDomainPtr domain) {
+      {.verb = "rebooted", .from = {Power::kOn}, .done = {}, .act = [](virDomainPtr domain) {
          return virDomainReboot(domain, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN);
        }});
 }
@@ -343,7 +343,8 @@ Result<void> Hypervisor::Plug(const InstanceId& id, const std::string& mac,
 
 Result<std::string> Hypervisor::Screenshot(const InstanceId& id) {
   return link_->CallOnDomain(id, [id](virDomainPtr domain) -> Result<std::string> {
-    if (virDomainIsActive(domain) == 0) return Fail(Code::kConflict, "instance {} is off", id);
+    if (virDomainIsActive(domain) == 0)
+      return Fail(Code::kConflict, "instance {} is powered off", id);
     const StreamHandle stream(virStreamNew(virDomainGetConnect(domain), 0));
     if (!stream) return LibvirtFailure("screenshot of instance {}", id);
     const TextHandle kind(virDomainScreenshot(domain, stream.get(), /*screen=*/0, /*flags=*/0));
@@ -351,14 +352,15 @@ Result<std::string> Hypervisor::Screenshot(const InstanceId& id) {
     std::string picture = TRY(ReadAll(stream.get()));
     // Before QEMU 7.1, it is a PPM.
     if (std::string_view(kind.get()) == "image/png") return picture;
-    return Fail(Code::kInternal, "QEMU on this host makes screenshots as {}, not as PNG",
+    return Fail(Code::kInternal, "QEMU on this host takes screenshots as {}, not as PNG",
                 kind.get());
   });
 }
 
 Result<Screen> Hypervisor::OpenScreen(const InstanceId& id, std::chrono::seconds validity) {
   return link_->CallOnDomain(id, [id, validity](virDomainPtr domain) -> Result<Screen> {
-    if (virDomainIsActive(domain) == 0) return Fail(Code::kConflict, "instance {} is off", id);
+    if (virDomainIsActive(domain) == 0)
+      return Fail(Code::kConflict, "instance {} is powered off", id);
     const TextHandle xml(virDomainGetXMLDesc(domain, /*flags=*/0));
     if (!xml) return LibvirtFailure("description of instance {}", id);
     const auto until = std::chrono::system_clock::now() + validity;
@@ -367,7 +369,7 @@ Result<Screen> Hypervisor::OpenScreen(const InstanceId& id, std::chrono::seconds
     // This changes only the running domain: after a restart, the screen must be opened again.
     if (virDomainUpdateDeviceFlags(domain, change->graphics_xml.c_str(), VIR_DOMAIN_AFFECT_LIVE) <
         0) {
-      return LibvirtFailure("the screen of instance {} could not be given a password", id);
+      return LibvirtFailure("cannot set the screen password of instance {}", id);
     }
     return change->screen;
   });
@@ -375,24 +377,25 @@ Result<Screen> Hypervisor::OpenScreen(const InstanceId& id, std::chrono::seconds
 
 Result<FileDescriptor> Hypervisor::ConnectScreen(const InstanceId& id) {
   return link_->CallOnDomain(id, [id](virDomainPtr domain) -> Result<FileDescriptor> {
-    if (virDomainIsActive(domain) == 0) return Fail(Code::kConflict, "instance {} is off", id);
+    if (virDomainIsActive(domain) == 0)
+      return Fail(Code::kConflict, "instance {} is powered off", id);
     const TextHandle xml(virDomainGetXMLDesc(domain, /*flags=*/0));
     if (!xml) return LibvirtFailure("description of instance {}", id);
     const int display = FindDisplay(xml.get());
     if (display < 0) {
-      return Fail(Code::kConflict,
-                  "instance {} has no screen for this yet: switch it off and on again", id);
+      return Fail(Code::kConflict, "instance {} has no VNC display yet: power it off and on again",
+                  id);
     }
     FileDescriptor screen(virDomainOpenGraphicsFD(domain, static_cast<unsigned>(display),
                                                   VIR_DOMAIN_OPEN_GRAPHICS_SKIPAUTH));
-    if (screen.get() < 0) return LibvirtFailure("the screen of instance {} does not answer", id);
+    if (screen.get() < 0) return LibvirtFailure("cannot connect to the screen of instance {}", id);
     ::fcntl(screen.get(), F_SETFL, ::fcntl(screen.get(), F_GETFL) | O_NONBLOCK);
     return screen;
   });
 }
 
 Result<std::string> Hypervisor::Version() {
-  return link_->Call("its version", [](virConnectPtr connection) -> Result<std::string> {
+  return link_->Call("version query", [](virConnectPtr connection) -> Result<std::string> {
     unsigned long libvirt = 0;
     unsigned long qemu = 0;
     if (virConnectGetLibVersion(connection, &libvirt) < 0 ||

@@ -15,7 +15,7 @@ class JobStatistics {
   static Result<JobStatistics> Read(virDomainPtr domain, unsigned flags) {
     JobStatistics read;
     if (virDomainGetJobStats(domain, &read.type_, &read.values_, &read.count_, flags) < 0) {
-      return LibvirtFailure("the copy under way in domain {}", virDomainGetName(domain));
+      return LibvirtFailure("cannot query the copy job of domain {}", virDomainGetName(domain));
     }
     return read;
   }
@@ -65,14 +65,14 @@ Result<std::optional<Mirror>> FindMirror(virDomainPtr domain) {
 
 Result<void> EndMirror(virDomainPtr domain, const Mirror& mirror) {
   if (virDomainBlockJobAbort(domain, mirror.device.c_str(), /*flags=*/0) == 0) return {};
-  return LibvirtFailure("the copy of disk {} of domain {} could not be ended", mirror.device,
+  return LibvirtFailure("cannot stop copying disk {} of domain {}", mirror.device,
                         virDomainGetName(domain));
 }
 
 Result<CopyProgress> FollowMirror(virDomainPtr domain, const Mirror& mirror) {
   virDomainBlockJobInfo job = {};
   if (virDomainGetBlockJobInfo(domain, mirror.device.c_str(), &job, /*flags=*/0) < 0) {
-    return LibvirtFailure("the copy under way in domain {}", virDomainGetName(domain));
+    return LibvirtFailure("cannot query the copy job of domain {}", virDomainGetName(domain));
   }
   if (mirror.ready) TRY(EndMirror(domain, mirror));
   return CopyProgress{.done = mirror.ready, .bytes = job.cur, .total_bytes = job.end};
@@ -92,7 +92,7 @@ Answer CallForCopy(Hypervisor& hypervisor, LibvirtLink& link, const InstanceId& 
   if (answer || answer.error().code != Code::kUnavailable) return answer;
   const auto state = hypervisor.State(id);
   // A lost call must not keep a copy under way, because that holds back a deletion.
-  if (state && IsOff(*state)) return Fail(Code::kConflict, "instance {} is off", id);
+  if (state && IsOff(*state)) return Fail(Code::kConflict, "instance {} is powered off", id);
   if (state) link.PauseQemuPolling();
   return answer;
 }
@@ -104,7 +104,7 @@ Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml)
     // Discard the result of an earlier copy.
     TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
     if (virDomainBackupBegin(domain, xml.c_str(), /*checkpointXML=*/nullptr, /*flags=*/0) < 0) {
-      return LibvirtFailure("a copy of disks of instance {} could not be begun", id);
+      return LibvirtFailure("cannot start copying the disks of instance {}", id);
     }
     return {};
   });
@@ -122,7 +122,7 @@ Result<void> Hypervisor::BeginThinCopy(const InstanceId& id, const std::string& 
         // Otherwise, a guest that writes a lot would stay ahead of the copy.
         VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES;
     if (virDomainBlockCopy(domain, device.c_str(), xml.c_str(), nullptr, 0, kFlags) < 0) {
-      return LibvirtFailure("a copy of disk {} of instance {} could not be begun", device, id);
+      return LibvirtFailure("cannot start copying disk {} of instance {}", device, id);
     }
     return {};
   });
@@ -154,7 +154,7 @@ Result<void> Hypervisor::AbortCopy(const InstanceId& id) {
     if (const auto mirror = TRY(FindMirror(domain))) TRY(EndMirror(domain, *mirror));
     const JobStatistics now = TRY(JobStatistics::Read(domain, /*flags=*/0));
     if (now.type() == VIR_DOMAIN_JOB_NONE || virDomainAbortJob(domain) == 0) return {};
-    return LibvirtFailure("the copy of disks of instance {} could not be ended", id);
+    return LibvirtFailure("cannot stop copying the disks of instance {}", id);
   });
   // A domain that is off or gone is not copying.
   if (aborted || aborted.error().code == Code::kNotFound ||

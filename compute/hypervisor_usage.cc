@@ -53,7 +53,7 @@ Usage ToUsage(std::span<virTypedParameter> figures) {
 Result<std::map<InstanceId, Usage>> Hypervisor::ReadUsage() {
   const unsigned from_qemu =
       link_->MayPollQemu() ? VIR_DOMAIN_STATS_BALLOON | VIR_DOMAIN_STATS_BLOCK : 0;
-  return link_->ReadDomains("the usage of domains",
+  return link_->ReadDomains("domain statistics",
                             VIR_DOMAIN_STATS_CPU_TOTAL | VIR_DOMAIN_STATS_INTERFACE | from_qemu,
                             VIR_CONNECT_GET_ALL_DOMAINS_STATS_ACTIVE, &ToUsage);
 }

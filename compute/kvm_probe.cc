@@ -35,10 +35,10 @@ tl::unexpected<Error> SystemFailure(std::string_view what) {
 Result<void> BecomeQemuUser() {
   if (geteuid() != 0) return {};
   const passwd* user = getpwnam(kQemuUser);
-  if (user == nullptr) return Fail(Code::kUnavailable, "there is no user {}", kQemuUser);
+  if (user == nullptr) return Fail(Code::kUnavailable, "user {} does not exist", kQemuUser);
   if (initgroups(user->pw_name, user->pw_gid) != 0 || setgid(user->pw_gid) != 0 ||
       setuid(user->pw_uid) != 0) {
-    return SystemFailure(fmt::format("user {} cannot be taken on", kQemuUser));
+    return SystemFailure(fmt::format("cannot switch to user {}", kQemuUser));
   }
   return {};
 }
@@ -46,8 +46,8 @@ Result<void> BecomeQemuUser() {
 Result<void> Probe() {
   TRY(BecomeQemuUser());
   if (access("/dev/kvm", R_OK | W_OK) != 0 && errno == EACCES) {
-    return Fail(Code::kUnavailable, "user {} may not open /dev/kvm; add it to the group kvm",
-                kQemuUser);
+    return Fail(Code::kUnavailable,
+                "user {} is not allowed to open /dev/kvm; add it to the kvm group", kQemuUser);
   }
   return RunProbeGuest();
 }
@@ -98,7 +98,7 @@ Result<void> KvmUsable(const std::filesystem::path& executable,
     kill(pid, SIGKILL);
     // A process that hangs in the kernel ignores even this, and nothing more can be done.
     if (HasEnded(process, kKillGrace)) waitpid(pid, nullptr, 0);
-    return Fail(Code::kTimeout, "KVM hangs: the smallest guest did not run within {} ms",
+    return Fail(Code::kTimeout, "KVM hangs: a minimal test guest did not run within {} ms",
                 deadline.count());
   }
   int status = 0;

@@ -62,7 +62,7 @@ tl::unexpected<Error> LibvirtFailure(fmt::format_string<Args...> what, Args&&...
   const bool known = error != nullptr && error->message != nullptr;
   return Fail(known ? ToCode(*error) : Code::kInternal, "{}: {}",
               fmt::format(what, std::forward<Args>(args)...),
-              known ? error->message : "libvirt gives no reason");
+              known ? error->message : "unknown libvirt error");
 }
 
 /// The only connection to libvirtd. All threads share it, and it is opened again if it breaks.
@@ -104,7 +104,7 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   /// The same for a `work` that only reads the state. libvirtd knows that without QEMU.
   template <class Work>
   auto CallForState(const InstanceId& id, Work work) {
-    return Call("the state of " + id.value, OnDomain(id, std::move(work)), LifecycleKey(id));
+    return Call("state of " + id.value, OnDomain(id, std::move(work)), LifecycleKey(id));
   }
 
   /// The same for a `work` that undefines the domain. It waits only for a stuck start, because no
@@ -118,7 +118,7 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   /// until it ends. So this one is not refused because of them, and waits for them when it is done.
   template <class Work>
   auto CallToEnd(const InstanceId& id, Work work) {
-    const auto answer = Call("the end of " + id.value, OnDomain(id, std::move(work)));
+    const auto answer = Call("power-off of " + id.value, OnDomain(id, std::move(work)));
     if (answer) {
       calls_.AwaitAbandoned(id.value);
       calls_.AwaitAbandoned(LifecycleKey(id));
@@ -179,7 +179,7 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
 
  private:
   static std::string LifecycleKey(const InstanceId& id) {
-    return "the start or removal of " + id.value;
+    return "start or removal of " + id.value;
   }
 
   template <class Work>

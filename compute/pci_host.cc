@@ -138,7 +138,7 @@ std::string ProblemOf(const std::vector<fs::path>& group, const std::vector<fs::
         Trimmed(ReadWhole(folder / "iommu_group/name").value_or("")) == "vfio-noiommu")
       return "no IOMMU protects the host from it";
     if (slot.find(':') != 4)
-      return "QEMU cannot pass a device behind Intel's VMD; switch that off in the firmware";
+      return "QEMU cannot pass through a device behind Intel VMD; disable VMD in the firmware";
     if (TargetOf(folder / "driver") != kVfio)
       return fmt::format("{} belongs to it, but is not bound to vfio-pci", slot);
     if (!CanBeReset(folder, group, all)) return fmt::format("{} cannot be reset", slot);

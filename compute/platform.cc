@@ -20,11 +20,11 @@ constexpr Platform kAmd64 = {.packages = "qemu-system-x86 and ovmf",
                              .missing = {}};
 
 constexpr auto kMissingOnArm64 = std::to_array<MissingFeature>({
-    {Feature::kWindows, "it gives the devices of a PC, for the x86 edition of Windows"},
+    {Feature::kWindows, "it provides PC devices for the x86 edition of Windows"},
     {Feature::kSecureBoot, "QEMU can protect the firmware's keys only on x86"},
     {Feature::kHyperv, "KVM has Hyper-V's enlightenments only on x86"},
     {Feature::kSata, "the firmware cannot boot from SATA; use virtio or scsi"},
-    {Feature::kPcVideoCard, "only a virtio card shows a correct picture under KVM; use that"},
+    {Feature::kPcVideoCard, "only a virtio card displays correctly under KVM; use virtio"},
 });
 
 constexpr Platform kArm64 = {.packages = "qemu-system-arm and qemu-efi-aarch64",

@@ -139,10 +139,11 @@ Result<void> RunToExit(int kvm, int vcpu) {
   if (ioctl(vcpu, KVM_RUN, 0) < 0) return CallFailure("KVM_RUN");
   const std::uint32_t reason = static_cast<const kvm_run*>(shared)->exit_reason;
   if (reason != kExpectedExit) {
-    return Fail(Code::kUnavailable,
-                "it stopped at what every boot loader does (exit reason {}). If this machine is "
-                "itself virtual, the nested virtualization of its host does not work",
-                reason);
+    return Fail(
+        Code::kUnavailable,
+        "the test guest failed on instructions that every boot loader uses (exit reason {}). If "
+        "this machine is itself virtual, nested virtualization does not work on its host",
+        reason);
   }
   return {};
 }

@@ -49,7 +49,7 @@ Result<void> SelfTest::Run(VirtType virt_type) {
                                  {"video_model", PlatformOf(architecture_).usual_video},
                                  {"machine", ToString(PlatformOf(architecture_).usual_machine)}};
   const std::string xml = TRY(templates_.Render("self_test.xml", values));
-  return link_->Call("the self-test", [name, xml](virConnectPtr connection) {
+  return link_->Call("self-test", [name, xml](virConnectPtr connection) {
     Result<void> result = TryDomain(connection, xml);
     RemoveLogsByName(name);
     return result;

@@ -68,11 +68,12 @@ struct PlainBytes {
   /// Empty at the end.
   Result<std::string_view> Next() {
     if (std::exchange(peeked, false)) return block;
-    if (stop.stop_requested()) return Fail(Code::kUnavailable, "unpacking it was cancelled");
+    if (stop.stop_requested()) return Fail(Code::kUnavailable, "unpacking was cancelled");
     block.resize(kBlock);
     const la_ssize_t got = archive_read_data(handle, block.data(), block.size());
     if (got < 0)
-      return Fail(Code::kCorrupt, "its compression is broken or cut off: {}", Reason(handle));
+      return Fail(Code::kCorrupt, "the compressed data is corrupt or truncated: {}",
+                  Reason(handle));
     block.resize(static_cast<std::size_t>(got));
     done += block.size();
     TRY(CheckLimit(done));
@@ -111,11 +112,11 @@ struct Output {
     const std::string reason = Reason(handle);
     if (reason.starts_with("Unsupported ZIP compression method")) {
       return Fail(Code::kInvalid,
-                  "the zip archive has a compression that cannot be read, such as the Deflate64 of "
-                  "Windows; unpack it, and use the disk itself ({})",
+                  "the zip archive uses an unsupported compression method, such as Windows' "
+                  "Deflate64; unpack it and use the disk image directly ({})",
                   reason);
     }
-    return Fail(Code::kCorrupt, "the archive is broken or cut off: {}", reason);
+    return Fail(Code::kCorrupt, "the archive is corrupt or truncated: {}", reason);
   }
 };
 
@@ -183,7 +184,8 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
     const char* const name = archive_entry_pathname(entry);
     names.push_back(name == nullptr ? "?" : std::string(name).substr(0, 80));
     if (archive_entry_is_encrypted(entry) != 0)
-      return Fail(Code::kInvalid, "the archive has a password; unpack it, and use the disk itself");
+      return Fail(Code::kInvalid,
+                  "the archive is password-protected; unpack it and use the disk image directly");
     TRY(CopyEntry(handle, entry, output, part));
     if (!LooksLikeDisk(part)) TRY(UnpackEntry(output, part));
     if (!LooksLikeDisk(part)) continue;
@@ -200,8 +202,10 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
   }
   if (disks.size() == 1) return RemoveAll(part);
   const auto listed = fmt::to_string(fmt::join(disks.empty() ? names : disks, ", ")).substr(0, 400);
-  if (disks.empty()) return Fail(Code::kInvalid, "the archive has no disk image, only: {}", listed);
-  return Fail(Code::kInvalid, "the archive has {} disks: {}; unpack it, and use each by itself",
+  if (disks.empty())
+    return Fail(Code::kInvalid, "the archive contains no disk image, only: {}", listed);
+  return Fail(Code::kInvalid,
+              "the archive contains {} disks: {}; unpack it and use each one separately",
               disks.size(), listed);
 }
 
@@ -263,7 +267,7 @@ Result<std::optional<std::uint64_t>> Unpack(archive* handle, int opened,
   const bool compressed = archive_filter_count(handle) > 1;
   if (!compressed && status != ARCHIVE_OK) return std::nullopt;
   if (status != ARCHIVE_OK && status != ARCHIVE_EOF) {
-    return Fail(Code::kCorrupt, "its compression is broken: {}", Reason(handle));
+    return Fail(Code::kCorrupt, "the compressed data is corrupt: {}", Reason(handle));
   }
   // libarchive unpacks any number of layers. Between them, a bomb could evade our limit.
   if (archive_filter_count(handle) > 2) {
@@ -350,7 +354,7 @@ Result<void> WriteIso(const std::filesystem::path& path, const std::string& volu
       archive_write_set_options(iso.get(), options.c_str()) != ARCHIVE_OK ||
       archive_write_set_bytes_in_last_block(iso.get(), 1) != ARCHIVE_OK ||
       archive_write_open(iso.get(), &image, nullptr, &AppendToString, nullptr) != ARCHIVE_OK) {
-    return Fail(Code::kInternal, "cannot begin an ISO volume: {}", Reason(iso.get()));
+    return Fail(Code::kInternal, "cannot create an ISO volume: {}", Reason(iso.get()));
   }
   for (const std::string& directory : Directories(files)) {
     TRY(AddEntry(iso.get(), directory, AE_IFDIR, {}));

@@ -73,7 +73,7 @@ std::vector<std::string> AddressesOf(const HttpTarget& target) {
 }
 
 tl::unexpected<Error> Denied(const HttpTarget& target, const std::string& by) {
-  return Fail(Code::kForbidden, "{}: nothing is fetched from {}, which IMAGE_DENY lists as '{}'",
+  return Fail(Code::kForbidden, "{}: fetching from {} is blocked by the IMAGE_DENY entry '{}'",
               target.url, target.address.empty() ? target.host : target.address, by);
 }
 
@@ -85,7 +85,7 @@ Result<void> JudgeUnlisted(const HttpTarget& target, const std::string& text,
   if (!why && std::any_of(nodes.begin(), nodes.end(), is_address)) why = "an address of a node";
   if (!why) return {};
   return Fail(Code::kForbidden,
-              "{}: it leads to {}, which is {}: add it to IMAGE_ALLOW to fetch from there",
+              "{}: it points to {}, which is {}: add it to IMAGE_ALLOW to fetch from there",
               target.url, text, *why);
 }
 
@@ -101,7 +101,8 @@ Result<ServerList> ServerList::Parse(const std::vector<std::string>& entries) {
     const std::string name = Plain(entry);
     if (!IsName(std::string_view(name).substr(name.starts_with("*.") ? 2 : 0))) {
       return Fail(Code::kInvalid,
-                  "'{}' is no host name, *.end.of.names, address or netblock like 10.0.0.0/8",
+                  "invalid entry '{}': expected a host name, *.example.com, an address, or a "
+                  "netblock like 10.0.0.0/8",
                   entry);
     }
     list.names_.push_back(name);
@@ -133,7 +134,7 @@ Result<void> FetchRules::Judge(const HttpTarget& target, const std::set<std::str
   const std::vector<std::string> addresses = AddressesOf(target);
   for (const std::string& text : addresses) {
     const auto address = ParseAnyAddress(text);
-    if (!address) return Fail(Code::kInternal, "'{}' is no address", text);
+    if (!address) return Fail(Code::kInternal, "invalid address '{}'", text);
     const std::string* entry = deny.FindAddress(*address);
     if (entry == nullptr) entry = deny.FindAddress(WithoutNat64(*address));
     if (entry != nullptr) return Denied(target, *entry);

@@ -24,13 +24,13 @@ struct Reader {
   const char* format;
 
   auto CutOff() const {
-    return Fail(Code::kCorrupt, "the {} image is cut off after {} bytes", format, size);
+    return Fail(Code::kCorrupt, "the {} image is truncated after {} bytes", format, size);
   }
   auto Damaged() const { return Fail(Code::kCorrupt, "the {} image has a damaged header", format); }
   auto NotAlone(std::string_view other) const {
     return Fail(Code::kInvalid,
-                "the {} image refers to {}; an image must stand alone, so convert it to qcow2 "
-                "first (qemu-img convert -O qcow2)",
+                "the {} image refers to {}; an image must be self-contained, so convert it to "
+                "qcow2 first (qemu-img convert -O qcow2)",
                 format, other);
   }
   Result<void> Reaches(std::uint64_t end) const { return end <= size ? Result<void>() : CutOff(); }
@@ -78,7 +78,7 @@ Result<std::uint64_t> CheckVmdk(const Reader& vmdk) {
   std::string header = TRY(vmdk.Read(0, kSectorBytes));
   const std::string descriptor = TRY(vmdk.file.ReadAt(kSectorBytes, 20 * kSectorBytes));
   const auto has = [&](const char* text) { return descriptor.find(text) != std::string::npos; };
-  if (has("parentFileNameHint")) return vmdk.NotAlone("a parent");
+  if (has("parentFileNameHint")) return vmdk.NotAlone("a parent image");
   if (LittleEndian(header, 12, 8) == 0 ||
       !(has("\"monolithicSparse\"") || has("\"streamOptimized\""))) {
     return vmdk.NotAlone(kOtherType);
@@ -94,7 +94,7 @@ Result<void> CheckVhd(const Reader& vhd) {
   constexpr char kDifferencing = 4;
   const std::string footer = TRY(vhd.Read(vhd.size - kSectorBytes, kSectorBytes));
   if (!footer.starts_with("conectix")) return vhd.CutOff();
-  return footer[63] == kDifferencing ? vhd.NotAlone("a parent") : Result<void>();
+  return footer[63] == kDifferencing ? vhd.NotAlone("a parent image") : Result<void>();
 }
 
 // Tables have entries of 32 bytes, which begin with a GUID.
@@ -110,13 +110,13 @@ Result<void> CheckVhdx(const Reader& vhdx) {
       LittleEndian(TRY(find(metadata, "\x37\x67\xa1\xca\x36\xfa\x43\x4d"sv)), 0, 4);
   const bool has_parent = (LittleEndian(TRY(vhdx.Read(metadata + parameters, 8)), 4, 4) & 2) != 0;
   // QEMU itself detects missing blocks.
-  return has_parent ? vhdx.NotAlone("a parent") : Result<void>();
+  return has_parent ? vhdx.NotAlone("a parent image") : Result<void>();
 }
 
 Result<void> CheckVdi(const Reader& vdi) {
   constexpr std::uint64_t kFixed = 2;  // Type 1 is dynamic, and types above 2 have a parent.
   const std::string header = TRY(vdi.Read(0, kSectorBytes));
-  if (LittleEndian(header, 76, 4) > kFixed) return vdi.NotAlone("a parent");
+  if (LittleEndian(header, 76, 4) > kFixed) return vdi.NotAlone("a parent image");
   const std::uint64_t data_bytes = LittleEndian(header, 376, 4) * LittleEndian(header, 388, 4);
   return vdi.Reaches(LittleEndian(header, 344, 4) + data_bytes);
 }

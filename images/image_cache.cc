@@ -26,7 +26,7 @@ class Scratch {
     std::error_code error;
     fs::create_directory(path, error);
     if (error) {
-      return Fail(Code::kNoCapacity, "cannot make the directory {}: {}", path.string(),
+      return Fail(Code::kNoCapacity, "cannot create directory {}: {}", path.string(),
                   error.message());
     }
     return Scratch(std::move(path));

@@ -89,8 +89,8 @@ Result<DiskFormat> FormatOf(const File& file, std::string_view head) {
   if (std::ranges::any_of(kRawDisk, [&](const Magic& magic) { return Has(head, magic); }))
     return DiskFormat::kRaw;
   return Fail(Code::kInvalid,
-              "not a disk image: it is neither qcow2, vmdk, vhd, vhdx, vdi nor ISO, nor a raw disk "
-              "with a partition table or a known file system, nor a tar or zip archive");
+              "not a disk image: expected qcow2, vmdk, vhd, vhdx, vdi, ISO, a raw disk with a "
+              "partition table or a known file system, or a tar or zip archive");
 }
 
 Result<void> CheckVirtualSize(std::uint64_t bytes, const DiskLimits& limits) {
@@ -108,10 +108,10 @@ enum class Kind { kAlone, kThin };
 Result<Qcow2Header> CheckHeader(std::string_view head, std::uint64_t file_bytes, Kind kind) {
   const Qcow2Header header = TRY(ParseQcow2Header(head, file_bytes));
   if (header.has_backing_file && kind == Kind::kAlone) {
-    return Fail(Code::kInvalid, "it names a backing file; an image must stand alone");
+    return Fail(Code::kInvalid, "it has a backing file; an image must be self-contained");
   }
   if (header.has_data_file) {
-    return Fail(Code::kInvalid, "it names an external data file; an image must stand alone");
+    return Fail(Code::kInvalid, "it has an external data file; an image must be self-contained");
   }
   if (header.encrypted) return Fail(Code::kInvalid, "it is encrypted");
   return header;

@@ -35,18 +35,18 @@ Result<ImageRef> ParseStored(std::string_view base) {
     image.kind = word == "label" ? StoredImage::Kind::kLabel : StoredImage::Kind::kUpload;
     image.namespace_name = TakeUntil(rest, '/');
     if (image.namespace_name.empty() || rest.empty()) {
-      return Fail(Code::kInvalid, "disk base '{}': write it as sf://{}/NAMESPACE/NAME", base, word);
+      return Fail(Code::kInvalid, "disk base '{}': expected sf://{}/NAMESPACE/NAME", base, word);
     }
   } else if (word == "artifact" || word == "snapshot" || word == "blob") {
     image.kind = word == "artifact"   ? StoredImage::Kind::kArtifact
                  : word == "snapshot" ? StoredImage::Kind::kSnapshot
                                       : StoredImage::Kind::kBlob;
     if (rest.empty()) {
-      return Fail(Code::kInvalid, "disk base '{}': write it as sf://{}/UUID", base, word);
+      return Fail(Code::kInvalid, "disk base '{}': expected sf://{}/UUID", base, word);
     }
   } else {
     return Fail(Code::kInvalid,
-                "disk base '{}': after sf:// comes artifact, label, upload, snapshot or blob",
+                "disk base '{}': expected artifact, label, upload, snapshot or blob after sf://",
                 base);
   }
   image.name = rest;
@@ -68,7 +68,7 @@ Result<void> CheckAuthority(std::string_view base, std::string_view authority) {
       return Fail(Code::kInvalid, "disk base '{}': '{}' is not a port number", base, port);
     }
   }
-  if (host.empty()) return Fail(Code::kInvalid, "disk base '{}': the URL names no host", base);
+  if (host.empty()) return Fail(Code::kInvalid, "disk base '{}': the URL has no host", base);
   return {};
 }
 
@@ -81,12 +81,13 @@ Result<ImageRef> ParseUrl(std::string_view base) {
   if (scheme_end == std::string_view::npos) {
     if (base.find('/') == std::string_view::npos) return ShortName{};
     return Fail(Code::kInvalid,
-                "disk base '{}' is not a URL; give an http:// or https:// URL, a short name, "
-                "label:NAME or sf://..., or upload the file first, with sf image add",
+                "disk base '{}' is not a URL; specify an http:// or https:// URL, a short name, "
+                "label:NAME or sf://..., or upload the file first with sf image add",
                 base);
   }
   if (scheme != "http" && scheme != "https") {
-    return Fail(Code::kInvalid, "disk base '{}': only http:// and https:// are fetched", base);
+    return Fail(Code::kInvalid, "disk base '{}': only http:// and https:// URLs are supported",
+                base);
   }
   rest.remove_prefix(scheme_end + 3);
   TRY(CheckAuthority(base, rest.substr(0, std::min(rest.find_first_of("/?"), rest.size()))));
@@ -99,8 +100,7 @@ Result<ImageRef> ParseUrl(std::string_view base) {
       !std::all_of(digest.begin(), digest.end(), IsHexDigit)) {
     return Fail(
         Code::kInvalid,
-        "disk base '{}': after # write sha256= and 64 hexadecimal digits, or sha512= and 128",
-        base);
+        "disk base '{}': expected #sha256= with 64 hexadecimal digits, or #sha512= with 128", base);
   }
   (is_512 ? image.sha512 : image.sha256) = std::move(digest);
   return image;
@@ -111,8 +111,8 @@ Result<ImageRef> ParseUrl(std::string_view base) {
 Result<ImageRef> ParseImageRef(std::string_view base) {
   if (base.empty() || Lowered(base) == "none") return BlankDisk{};
   if (base.size() > kMaxBytes) {
-    return Fail(Code::kInvalid, "a disk base must have at most {} bytes, this one has {}",
-                kMaxBytes, base.size());
+    return Fail(Code::kInvalid, "a disk base must be at most {} bytes long, not {}", kMaxBytes,
+                base.size());
   }
   // Some readers of URLs treat a backslash as a slash, so the host would depend on the reader. In
   // URLs, non-ASCII bytes must be percent-encoded, and our own names have none.
@@ -125,7 +125,7 @@ Result<ImageRef> ParseImageRef(std::string_view base) {
   constexpr std::string_view kLabel = "label:";
   if (base.starts_with(kLabel)) {
     const std::string_view name = base.substr(kLabel.size());
-    if (name.empty()) return Fail(Code::kInvalid, "disk base '{}': write it as label:NAME", base);
+    if (name.empty()) return Fail(Code::kInvalid, "disk base '{}': expected label:NAME", base);
     return StoredImage{StoredImage::Kind::kLabel, {}, std::string(name)};
   }
   if (base.starts_with("sf://")) return ParseStored(base);
@@ -157,8 +157,8 @@ Result<ShortNames> ReadShortNames(const Templates& templates, Architecture archi
     if (!image) return Fail(Code::kInvalid, "images.conf:{}: {}", number, image.error().message);
     if (!std::holds_alternative<ShortName>(ParseImageRef(name).value_or(BlankDisk())) ||
         (!rest.empty() && rest[0] != '#' && !is_fallback)) {
-      return Fail(Code::kInvalid, "images.conf:{}: a line has a name without a slash, and a URL",
-                  number);
+      return Fail(Code::kInvalid,
+                  "images.conf:{}: expected a name without a slash, followed by a URL", number);
     }
     names[Lowered(name)] = {*image, is_fallback};
   }

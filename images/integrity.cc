@@ -24,7 +24,7 @@ std::string RecordedDigest(const fs::path& path) {
 Result<void> SetMark(const File& file, const fs::path& path, bool damaged) {
   constexpr mode_t kMark = S_ISVTX;
   struct stat status = {};
-  if (::fstat(file.descriptor(), &status) != 0) return FailErrno("look at", path);
+  if (::fstat(file.descriptor(), &status) != 0) return FailErrno("stat", path);
   const mode_t mode = damaged ? status.st_mode | kMark : status.st_mode & ~kMark;
   if (mode == status.st_mode) return {};
   const char* const verb = damaged ? "mark the damaged file" : "unmark";

@@ -106,7 +106,7 @@ Result<std::vector<fs::path>> LayersOf(const fs::path& folder, const LostEntry& 
   std::vector layers = {folder /
                         (entry.is_instance ? fmt::format("disk{}.qcow2", disk) : kBlobFile)};
   if (!Exists(layers.front()) || (!entry.is_instance && disk != 0)) {
-    return Fail(Code::kNotFound, "{} has no disk {}; the first one is 0", entry.id, disk);
+    return Fail(Code::kNotFound, "{} has no disk {}; disks are numbered from 0", entry.id, disk);
   }
   std::vector<std::string> bases = entry.plate.bases;
   if (entry.is_instance) {
@@ -115,7 +115,7 @@ Result<std::vector<fs::path>> LayersOf(const fs::path& folder, const LostEntry& 
   for (const std::string& base : bases) {
     if (Exists(layers.emplace_back(folder / kBases / base))) continue;
     return Fail(Code::kNotFound,
-                "the base {} was not on this node: copy it from another node to {}", base,
+                "base image {} was not on this node: copy it from another node to {}", base,
                 layers.back().string());
   }
   return layers;
@@ -245,7 +245,8 @@ std::uint64_t LostFound::BytesForUndo(const std::set<std::string>& in_use) const
 
 Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path& to) const {
   const auto layers = TRY(LayersOf(root_ / entry.id, entry, disk));
-  if (Exists(to)) return Fail(Code::kConflict, "{} exists: name a new file", to.string());
+  if (Exists(to))
+    return Fail(Code::kConflict, "{} already exists; specify a new file", to.string());
   const fs::path partial = fs::absolute(to).concat(".partial");
   const auto write = [&]() -> Result<void> {
     TRY(File::Create(partial, Readable::kByOwner));

@@ -57,7 +57,8 @@ Result<void> ReadExtensions(std::string_view head, std::size_t offset, Qcow2Head
   const std::uint64_t name = Get64(head, 8);
   const std::uint64_t end = name != 0 ? name : std::uint64_t{1} << header.cluster_bits;
   while (offset < end) {
-    if (offset + 8 > head.size()) return Fail(Code::kCorrupt, "its header extensions have no end");
+    if (offset + 8 > head.size())
+      return Fail(Code::kCorrupt, "its header extensions are not terminated");
     const std::uint32_t type = Get32(head, offset);
     const std::uint64_t length = Get32(head, offset + 4);
     if (type == kExtensionEnd) return {};
@@ -118,7 +119,7 @@ Result<Qcow2Header> ParseQcow2Header(std::string_view head, std::uint64_t file_b
   Qcow2Header header;
   header.version = Get32(head, 4);
   if (header.version != 2 && header.version != 3) {
-    return Fail(Code::kCorrupt, "its qcow2 version is {}; 2 and 3 are known", header.version);
+    return Fail(Code::kCorrupt, "unsupported qcow2 version {}: expected 2 or 3", header.version);
   }
   header.cluster_bits = Get32(head, 20);
   if (header.cluster_bits < 9 || header.cluster_bits > 21) {
@@ -131,7 +132,7 @@ Result<Qcow2Header> ParseQcow2Header(std::string_view head, std::uint64_t file_b
 
   std::size_t header_bytes = kHeaderV2Bytes;
   if (header.version == 3) {
-    if (head.size() < kHeaderV3Bytes) return Fail(Code::kCorrupt, "its header is cut off");
+    if (head.size() < kHeaderV3Bytes) return Fail(Code::kCorrupt, "its header is truncated");
     const std::uint64_t features = Get64(head, 72);
     header.has_data_file = (features & kDataFile) != 0;
     if ((features & ~kKnown) != 0) {
@@ -141,7 +142,7 @@ Result<Qcow2Header> ParseQcow2Header(std::string_view head, std::uint64_t file_b
     header_bytes = Get32(head, 100);
     if (Get32(head, 96) > 6 || header_bytes < kHeaderV3Bytes || header_bytes % 8 != 0 ||
         header_bytes > head.size()) {
-      return Fail(Code::kCorrupt, "its header contradicts itself");
+      return Fail(Code::kCorrupt, "its header is inconsistent");
     }
   }
   TRY(ReadExtensions(head, header_bytes, header));
@@ -159,7 +160,8 @@ Result<std::uint64_t> CompressedBytes(const File& file) {
   const std::size_t entry = header.version >= 3 && (Get64(head, 72) & kExtendedL2) != 0 ? 16 : 8;
   const auto check = [&](std::uint64_t offset) -> Result<void> {
     if (offset < file_bytes) return {};
-    return Fail(Code::kCorrupt, "it is cut off: it has {} bytes, and a part of the disk is at {}",
+    return Fail(Code::kCorrupt,
+                "it is truncated: the file has {} bytes, but refers to data at offset {}",
                 file_bytes, offset);
   };
   const std::string l1 = TRY(file.ReadAt(Get64(head, 40), std::size_t{Get32(head, 36)} * 8));
@@ -194,7 +196,8 @@ Result<std::optional<std::filesystem::path>> ReadBackingFile(const std::filesyst
   const std::size_t length = Get32(head, 16);
   if (offset == 0) return std::optional<std::filesystem::path>{};
   if (length > kMaxBackingNameBytes || offset > head.size() || length > head.size() - offset) {
-    return Fail(Code::kCorrupt, "{} names its base outside of its header", overlay.string());
+    return Fail(Code::kCorrupt, "{}: the backing file name lies outside the header",
+                overlay.string());
   }
   return std::optional<std::filesystem::path>(head.substr(offset, length));
 }
@@ -232,7 +235,7 @@ Result<void> WriteOverlay(const std::filesystem::path& path, std::uint64_t virtu
                 backing_name);
   }
   if (virtual_bytes == 0 || virtual_bytes > kMaxL1Bytes / 8 * kBytesPerL1Entry) {
-    return Fail(Code::kInvalid, "a disk cannot have {} bytes", virtual_bytes);
+    return Fail(Code::kInvalid, "invalid disk size: {} bytes", virtual_bytes);
   }
   const std::uint64_t sectors = (virtual_bytes + 511) / 512;
   const std::uint64_t l1_entries = (virtual_bytes + kBytesPerL1Entry - 1) / kBytesPerL1Entry;

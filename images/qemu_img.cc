@@ -86,7 +86,7 @@ Result<std::uint64_t> QemuImgVirtualSize(const std::filesystem::path& path, Disk
       nlohmann::json::parse(TRY(std::move(text)), nullptr, /*allow_exceptions=*/false);
   if (!info.is_object() || !info.contains("virtual-size") ||
       !info["virtual-size"].is_number_unsigned()) {
-    return Fail(Code::kInternal, "qemu-img info printed what we cannot read about {}", name);
+    return Fail(Code::kInternal, "cannot parse the output of qemu-img info for {}", name);
   }
   // Our own check of the header has excluded these. If QEMU reads it differently, QEMU is right.
   const auto details = info.value("/format-specific/data"_json_pointer, nlohmann::json::object());
@@ -104,7 +104,7 @@ Result<std::uint64_t> QemuImgMeasure(const std::filesystem::path& path) {
   const auto sizes = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!sizes.is_object() || !sizes.contains("required") ||
       !sizes["required"].is_number_unsigned()) {
-    return Fail(Code::kInternal, "qemu-img measure printed what we cannot read about {}", name);
+    return Fail(Code::kInternal, "cannot parse the output of qemu-img measure for {}", name);
   }
   return sizes["required"].get<std::uint64_t>();
 }

@@ -17,11 +17,12 @@ struct OtherFormat {
 /// Files that often lie beside a public key, or are public keys for other programs. The order
 /// matters: a private key of PuTTY contains a public one.
 constexpr OtherFormat kOthers[] = {
-    {"PRIVATE KEY-----", "a private key: use the public key, in the file with .pub at its end"},
-    {"PuTTY-User-Key-File", "a private key of PuTTY: copy the public key out of PuTTYgen's window"},
+    {"PRIVATE KEY-----", "a private key: use the public key (the .pub file)"},
+    {"PuTTY-User-Key-File", "a PuTTY private key: copy the public key from the PuTTYgen window"},
     {"---- BEGIN SSH2 PUBLIC KEY ----",
-     "a public key in the format of RFC 4716: convert it with ssh-keygen -i -f FILE"},
-    {"PUBLIC KEY-----", "a public key in PEM: convert it with ssh-keygen -i -m PKCS8 -f FILE"}};
+     "a public key in RFC 4716 format: convert it with ssh-keygen -i -f FILE"},
+    {"PUBLIC KEY-----",
+     "a public key in PEM format: convert it with ssh-keygen -i -m PKCS8 -f FILE"}};
 
 /// Removes the next word from `line`. Spaces in double quotes belong to it, as in options.
 std::string_view TakeWord(std::string_view& line) {
@@ -77,10 +78,10 @@ Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
     ++number;
     if (line.empty() || line.starts_with('#')) continue;
     if (SshKeyData(line).empty()) {
-      return Fail(Code::kInvalid,
-                  "line {} of ssh_key is not a complete public key; one looks like: ssh-ed25519 "
-                  "AAAA... name",
-                  number);
+      return Fail(
+          Code::kInvalid,
+          "line {} of ssh_key is not a complete public key; expected: ssh-ed25519 AAAA... name",
+          number);
     }
     keys.emplace_back(line);
   }

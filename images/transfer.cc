@@ -131,10 +131,10 @@ bool Transfer::OnHead(const HttpHead& head) {
     case 304:
       not_modified_ = held_ && received_ == 0;
       return not_modified_ ? false
-                           : Refuse(Code::kInvalid, "the server answered 304 to no condition");
+                           : Refuse(Code::kInvalid, "the server returned an unexpected 304");
     case 416:  // Nothing follows our part, so it cannot belong to the body.
-      return StartOver() && Refuse(Code::kUnavailable, "the server cannot resume");
-    default: return Refuse(ToCode(head.status), fmt::format("the server answered {}", head.status));
+      return StartOver() && Refuse(Code::kUnavailable, "the server cannot resume the download");
+    default: return Refuse(ToCode(head.status), fmt::format("the server returned {}", head.status));
   }
 }
 
@@ -143,8 +143,8 @@ bool Transfer::BeginBody(const HttpHead& head) {
   validators_ = {Validator(head, "etag"), Validator(head, "last-modified")};
   total_ = ToNumber<std::uint64_t>(head.Header("content-length")).value_or(0);
   if (total_ > limits_.max_bytes) {
-    return Refuse(Code::kTooLarge,
-                  fmt::format("its {} bytes exceed the limit of {}", total_, limits_.max_bytes));
+    return Refuse(Code::kTooLarge, fmt::format("its size of {} bytes exceeds the limit of {}",
+                                               total_, limits_.max_bytes));
   }
   const Result<void> room = limits_.room ? limits_.room(total_) : Result<void>();
   return room || Refuse(room.error().code, room.error().message);
@@ -158,7 +158,7 @@ bool Transfer::ContinueBody(const HttpHead& head) {
     return true;
   }
   return StartOver() &&
-         Refuse(Code::kUnavailable, "the server sent another part than it was asked for");
+         Refuse(Code::kUnavailable, "the server sent a different range than requested");
 }
 
 Result<void> Transfer::OnBytes(std::string_view bytes) {
@@ -214,12 +214,12 @@ void Transfer::Report(bool now) {
 tl::unexpected<Error> Transfer::Explain(const Error& error, int attempts) const {
   std::string message = error.message;
   if (received_ > 0 && MayPass(error)) {
-    message += total_ > 0 ? fmt::format("; {} of {} bytes came", received_, total_)
-                          : fmt::format("; {} bytes came", received_);
+    message += total_ > 0 ? fmt::format("; received {} of {} bytes", received_, total_)
+                          : fmt::format("; received {} bytes", received_);
   }
   if (message.find("is not trusted here") != std::string::npos) {
     message +=
-        "; put its authority into /usr/local/share/ca-certificates on each node, and run "
+        "; add its CA certificate to /usr/local/share/ca-certificates on each node, and run "
         "update-ca-certificates";
   }
   if (attempts > 1) message += fmt::format(" (attempt {} of {})", attempts, limits_.attempts);

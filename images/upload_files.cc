@@ -22,7 +22,7 @@ Result<void> UploadFiles::Recover() {
   std::error_code error;
   fs::create_directories(root_, error);
   if (!error) fs::permissions(root_, fs::perms::owner_all, error);
-  if (error) return Fail(Code::kInternal, "cannot make {}: {}", root_.string(), error.message());
+  if (error) return Fail(Code::kInternal, "cannot create {}: {}", root_.string(), error.message());
   return {};
 }
 
@@ -54,7 +54,8 @@ Result<void> UploadFiles::Begin(const std::string& uuid, std::uint64_t expected)
 Result<void> UploadFiles::CheckRoom(const std::string& uuid, std::uint64_t size, std::uint64_t more,
                                     std::uint64_t kept_free) const {
   if (more > limits_.max_bytes - std::min(size, limits_.max_bytes)) {
-    return Fail(Code::kTooLarge, "upload {} has more than {} bytes", uuid, limits_.max_bytes);
+    return Fail(Code::kTooLarge, "upload {} exceeds the limit of {} bytes", uuid,
+                limits_.max_bytes);
   }
   const auto has_room = [&] {
     std::error_code error;
@@ -142,7 +143,8 @@ Result<BlobFile> UploadFiles::Finish(const std::string& uuid, BlobFiles& blobs) 
     std::error_code error;
     fs::create_hard_link(PathOf(uuid), part, error);
     if (error) {
-      return Fail(Code::kInternal, "cannot make a blob of upload {}: {}", uuid, error.message());
+      return Fail(Code::kInternal, "cannot create a blob from upload {}: {}", uuid,
+                  error.message());
     }
     BlobFile kept = TRY(blobs.Keep(part, std::move(digests)));
     running.digests = kept.digests;

@@ -227,7 +227,7 @@ Result<Docker::Found> Docker::Find(const std::string& name) {
   const auto response = TRY(Call(what, {.url = fmt::format("/containers/{}/json", name)}));
   const json body = json::parse(response.body, nullptr, false);
   if (Label(body, kClusterLabel) != cluster_id_) {
-    return Fail(Code::kConflict, "Docker: a container {} exists that Shaken Fist did not create",
+    return Fail(Code::kConflict, "Docker: container {} exists but was not created by Shaken Fist",
                 name);
   }
   return Found{.container = {.id = Member<std::string>(body, "/Id", ""),

@@ -119,7 +119,7 @@ Result<void> Egress::Look(const EgressWish& wish, bool same) {
   kept_ = wish;
   if (wish.egress.nic.empty()) {
     return Fail(Code::kNotReady,
-                "floating addresses cannot leave this node: NODE_EGRESS_NIC is not set");
+                "cannot route floating addresses on this node: NODE_EGRESS_NIC is not set");
   }
   // The others on a provider's line are strangers, and the provider forbids foreign addresses.
   std::set<IpAddress> answered = wish.addresses;

@@ -205,7 +205,7 @@ Result<std::unique_ptr<ByteStream>> ConnectToGuest(const std::filesystem::path& 
   const std::string request = fmt::format("{} {} {} {}\n", network, address.value, port, purpose);
   if (::connect(services.get(), reinterpret_cast<const sockaddr*>(&door), sizeof door) != 0 ||
       ::send(services.get(), request.data(), request.size(), MSG_NOSIGNAL) < 0) {
-    return Fail(Code::kNotReady, "{}: its network is not served at this moment: {}", name,
+    return Fail(Code::kNotReady, "{}: its network's services are currently unavailable: {}", name,
                 Reason());
   }
   return std::make_unique<GuestStream>(std::move(services), name);

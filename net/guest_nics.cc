@@ -144,7 +144,8 @@ Result<BridgePort> BridgePortOf(const GuestNic& nic, const std::map<std::string,
     return lan ? BridgePort{lan->index, LanPortMtu(links, *lan)} : BridgePort{0, nic.mtu};
   }
   const auto bridge = links.find(BridgeName(nic.vni));
-  if (bridge == links.end()) return Fail(Code::kNotReady, "{} is not there", BridgeName(nic.vni));
+  if (bridge == links.end())
+    return Fail(Code::kNotReady, "bridge {} does not exist", BridgeName(nic.vni));
   return BridgePort{bridge->second.index, nic.mtu};
 }
 
@@ -264,7 +265,7 @@ Result<GuestNics::Part> GuestNics::Prepare(const GuestNic& nic,
                          link.alias.ends_with(nic.interface.value);
   if (link.alias != alias && !inherited) {
     return Fail(Code::kConflict,
-                "a link {} exists that Shaken Fist did not create: its alias is '{}'", name,
+                "interface {} exists but was not created by Shaken Fist: its alias is '{}'", name,
                 link.alias);
   }
   const auto loaded = chains.marks.find(name);

@@ -84,7 +84,7 @@ std::map<int, std::set<FdbEntry>> EntriesByLink(const Kernel& kernel) {
 Result<const Link*> FindNic(const MeshSettings& settings, const Kernel& kernel) {
   const auto nic = std::ranges::find(kernel.links, settings.nic, &Link::name);
   if (nic != kernel.links.end()) return &*nic;
-  return Fail(Code::kUnavailable, "the link '{}' for meshes (NODE_MESH_NIC) does not exist",
+  return Fail(Code::kUnavailable, "mesh interface '{}' (NODE_MESH_NIC) does not exist",
               settings.nic);
 }
 
@@ -210,7 +210,7 @@ Result<MeshPlan> PlanMeshes(const MeshSettings& settings, const WantedMeshes& wa
     if (stranger != meshes.strangers.end()) {
       plan.errors[network] = {
           Code::kConflict,
-          fmt::format("a link {} exists that Shaken Fist did not create: its alias is '{}'",
+          fmt::format("interface {} exists but was not created by Shaken Fist: its alias is '{}'",
                       stranger->second->name, stranger->second->alias)};
       continue;
     }

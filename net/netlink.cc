@@ -172,7 +172,7 @@ void Netlink::Close::operator()(nl_sock* socket) const { nl_socket_free(socket);
 Result<Netlink> Netlink::Open() {
   Netlink netlink(nl_socket_alloc());
   nl_sock* const socket = netlink.socket_.get();
-  if (socket == nullptr) return Fail(Code::kInternal, "netlink: no memory");
+  if (socket == nullptr) return Fail(Code::kInternal, "netlink: out of memory");
   if (const int error = nl_connect(socket, NETLINK_ROUTE); error < 0) {
     return Fail(Code::kInternal, "netlink: {}", nl_geterror(error));
   }
@@ -229,7 +229,7 @@ Result<void> Netlink::Read(const Question& question, const TakeMessage& take,
                  }));
     if (!torn) return answer;
   }
-  return Fail(Code::kUnavailable, "cannot {}: it keeps changing", Describe(question));
+  return Fail(Code::kUnavailable, "cannot {}: the list keeps changing", Describe(question));
 }
 
 Result<std::vector<Link>> Netlink::Links() {
@@ -246,7 +246,7 @@ Result<Link> Netlink::FindLink(const std::string& name) {
   TRY(Read(LinkNamed{name}, [&](nlmsghdr* message) {
     if (auto found = ToLink(message)) link = std::move(found);
   }));
-  if (!link) return Fail(Code::kNotFound, "there is no link {}", name);
+  if (!link) return Fail(Code::kNotFound, "interface {} does not exist", name);
   return *std::move(link);
 }
 

@@ -59,7 +59,8 @@ Result<void> ForgetInFamily(int family, const std::function<bool(const FlowOf<Ad
   nl_cache* listed = nullptr;
   int error = socket ? nfnl_connect(socket.get()) : -NLE_NOMEM;
   if (error == 0) error = nfnl_ct_alloc_cache(socket.get(), &listed);
-  if (error != 0) return Fail(Code::kInternal, "cannot list flows: {}", nl_geterror(error));
+  if (error != 0)
+    return Fail(Code::kInternal, "cannot list conntrack entries: {}", nl_geterror(error));
   const std::unique_ptr<nl_cache, FreeCache> flows(listed);
   for (auto* each = nl_cache_get_first(listed); each != nullptr; each = nl_cache_get_next(each)) {
     auto* const flow = reinterpret_cast<nfnl_ct*>(each);
@@ -67,7 +68,7 @@ Result<void> ForgetInFamily(int family, const std::function<bool(const FlowOf<Ad
     error = nfnl_ct_del(socket.get(), flow, 0);
     // It may have ended meanwhile.
     if (error != 0 && error != -NLE_OBJ_NOTFOUND) {
-      return Fail(Code::kInternal, "cannot forget a flow: {}", nl_geterror(error));
+      return Fail(Code::kInternal, "cannot delete a conntrack entry: {}", nl_geterror(error));
     }
   }
   return {};

@@ -422,7 +422,7 @@ std::string Describe(const Change& change) {
     std::string operator()(const AddVeth& c) { return "add veth pair " + c.name; }
     std::string operator()(const SetLink& c) { return fmt::format("change link {}", c.index); }
     std::string operator()(const NoLinkLocal& c) {
-      return fmt::format("switch off IPv6 addresses of link {}", c.index);
+      return fmt::format("disable IPv6 addresses on link {}", c.index);
     }
     std::string operator()(const RemoveLink& c) { return fmt::format("remove link {}", c.index); }
     std::string operator()(const RemoveGroup& c) {
@@ -451,12 +451,14 @@ std::string Describe(const Change& change) {
     std::string operator()(const RemoveRoute& c) { return "remove route to " + ToString(c.to); }
     std::string operator()(const AddIpv6Address& c) { return "add address " + ToString(c.address); }
     std::string operator()(const AddIpv6Route& c) { return "add route to " + ToString(c.to); }
-    std::string operator()(const AskForNeighbour& c) { return "ask for " + ToString(c.address); }
+    std::string operator()(const AskForNeighbour& c) {
+      return "resolve neighbour " + ToString(c.address);
+    }
     std::string operator()(const AddProxyNeighbour& c) {
-      return "answer for " + ToString(c.address);
+      return "add proxy neighbour " + ToString(c.address);
     }
     std::string operator()(const RemoveProxyNeighbour& c) {
-      return "no longer answer for " + ToString(c.address);
+      return "remove proxy neighbour " + ToString(c.address);
     }
   } describe;
   return std::visit(describe, change);

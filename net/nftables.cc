@@ -40,7 +40,7 @@ Result<Nftables> Nftables::Open() {
   nft_ctx* const context = nftables.context_.get();
   if (context == nullptr || nft_ctx_buffer_output(context) != 0 ||
       nft_ctx_buffer_error(context) != 0) {
-    return Fail(Code::kInternal, "nftables: no memory");
+    return Fail(Code::kInternal, "nftables: out of memory");
   }
   nft_ctx_output_set_flags(context, NFT_CTX_OUTPUT_HANDLE);
   return nftables;

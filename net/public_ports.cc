@@ -110,7 +110,7 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
   }
   Netlink netlink = TRY(Netlink::Open());
   const auto nic = netlink.FindLink(nic_);
-  if (!nic) return Fail(Code::kNotReady, "there is no link '{}' (NODE_EGRESS_NIC)", nic_);
+  if (!nic) return Fail(Code::kNotReady, "interface '{}' (NODE_EGRESS_NIC) does not exist", nic_);
   const NodeLink link = NodeLink::Of(settings_.cluster_id);
   const bool has_peers = !wanted.peers.empty() && netlink.FindLink(link.name);
   const auto own_address = AddressOnNic(nic_, settings_.local);

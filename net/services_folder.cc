@@ -75,8 +75,8 @@ Result<void> ServicesFolder::Write(WantedServices services,
   const auto before = ReadFile(path_ / kServices);
   const auto old = before ? ParseWantedServices(*before) : WantedServices{};
   if (old && old->cluster_id == services.cluster_id && old->term > services.term) {
-    return Fail(Code::kConflict, "{}: the term {} came before {}", path_.string(), services.term,
-                old->term);
+    return Fail(Code::kConflict, "{}: term {} is older than the current term {}", path_.string(),
+                services.term, old->term);
   }
   const std::string egress_rules =
       TRY(EgressRules(services.cluster_id, services.egress, shield, templates)) +

@@ -59,7 +59,7 @@ Result<TermKey> ToTermKey(const std::string& text) {
   if (sodium_hex2bin(key.data(), key.size(), text.data(), text.size(), nullptr, &size, nullptr) !=
           0 ||
       size != key.size()) {
-    return Fail(Code::kInvalid, "the services: term_key is no key");
+    return Fail(Code::kInvalid, "the services: invalid term_key");
   }
   return key;
 }
@@ -75,15 +75,15 @@ class HostCheck {
       : netblock_(network.netblock), addresses_{network.gateway} {}
 
   Result<void> operator()(const DhcpHost& host) {
-    if (!IsMac(host.mac)) return Fail(Code::kInvalid, "a host: no MAC address");
+    if (!IsMac(host.mac)) return Fail(Code::kInvalid, "a host has an invalid MAC address");
     if (!HasGoodName(host)) {
-      return Fail(Code::kInvalid, "the host {}: its name is no DNS label", host.mac);
+      return Fail(Code::kInvalid, "host {}: its name is not a valid DNS label", host.mac);
     }
     if (!netblock_.Contains(host.address)) {
       return Fail(Code::kInvalid, "the host {} is not in {}", host.mac, ToString(netblock_));
     }
     if (macs_.contains(host.mac) || addresses_.contains(host.address)) {
-      return Fail(Code::kInvalid, "the host {} or its address is there twice", host.mac);
+      return Fail(Code::kInvalid, "host {}: duplicate MAC or IP address", host.mac);
     }
     macs_.insert(host.mac);
     addresses_.insert(host.address);
@@ -100,19 +100,19 @@ Result<void> Check(const WantedNetwork& network) {
   TRY(CheckIsUuid(network.uuid));
   for (const DnsRecord& record : network.records) {
     if (!IsHostName(record.name))
-      return Fail(Code::kInvalid, "a DNS record: its name is no host name");
+      return Fail(Code::kInvalid, "a DNS record has an invalid host name");
   }
   if (network.vni == 0 || network.vni > kMaxVni) {
-    return Fail(Code::kInvalid, "the VNI {} is not one of 24 bits", network.vni);
+    return Fail(Code::kInvalid, "invalid VNI {}: expected 1 to 16777215", network.vni);
   }
   if (network.mtu < kMinMtu || network.mtu > kMaxMtu) {
-    return Fail(Code::kInvalid, "the MTU {} is not from {} to {}", network.mtu, kMinMtu, kMaxMtu);
+    return Fail(Code::kInvalid, "invalid MTU {}: expected {} to {}", network.mtu, kMinMtu, kMaxMtu);
   }
   if (!network.netblock.Contains(network.gateway)) {
     return Fail(Code::kInvalid, "the gateway is not in {}", ToString(network.netblock));
   }
   if (!network.domain.empty() && !IsDnsName(network.domain, /*one_label=*/false)) {
-    return Fail(Code::kInvalid, "the domain is no DNS name");
+    return Fail(Code::kInvalid, "the domain is not a valid DNS name");
   }
   HostCheck check(network);
   for (const DhcpHost& host : network.hosts) TRY(check(host));

@@ -71,7 +71,8 @@ Result<void> WireGuard::MakeLink() const {
     TRY(Wg({"--version"}));
     const auto added = netlink.Do(AddWireGuard{link()});
     if (!added)
-      return Fail(Code::kInternal, "this kernel has no WireGuard ({})", added.error().message);
+      return Fail(Code::kInternal, "this kernel does not support WireGuard ({})",
+                  added.error().message);
   }
   const Link own = TRY(netlink.FindLink(link()));
   // WireGuard pads a packet up to the MTU of its link, so that must leave room for its headers.

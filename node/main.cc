@@ -83,7 +83,7 @@ Result<void> BootstrapSystemKey(const Invocation& invocation) {
   TRY(store->namespaces.PutKey(kSystemNamespace,
                                TRY(control::MakeKey(invocation.key_name, secret))));
   if (invocation.system_key) {
-    fmt::print("The namespace system has the key {} now.\n", invocation.key_name);
+    fmt::print("Added key {} to namespace system.\n", invocation.key_name);
   } else {
     fmt::print("{}\n", secret);
   }
@@ -101,7 +101,7 @@ Result<void> Check(const Config& config) {
 
 Result<void> Clear(const Config& config) {
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
-  fmt::print("This host has nothing of the node {} any more, but for {}.\n", config.node_name,
+  fmt::print("Nothing of node {} is left on this host, except {}.\n", config.node_name,
              config.storage_path.string());
   return {};
 }
@@ -109,7 +109,7 @@ Result<void> Clear(const Config& config) {
 Result<void> RotateKey(const Config& config) {
   TRY(RotateClusterKey(*OpenStore(config),
                        [](const std::string& done) { fmt::print("{}\n", done); }));
-  fmt::print("The cluster has a new key.\n");
+  fmt::print("Rotated the cluster key.\n");
   return {};
 }
 
@@ -122,7 +122,7 @@ Result<void> Backup(const Invocation& invocation) {
   const BackupDone done = TRY(TakeBackup(invocation.config, invocation.backup_file));
   if (invocation.backup_file != "-") WarnIfNotPrivate(invocation.backup_file);
   // Not to standard output, which may get the backup.
-  fmt::print(stderr, "The cluster {} is backed up, as of {}: {} lines, schema version {}.\n",
+  fmt::print(stderr, "Backed up cluster {} as of {}: {} lines, schema version {}.\n",
              done.head.cluster_id, done.head.taken_at, done.lines, done.head.schema);
   return {};
 }

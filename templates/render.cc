@@ -95,7 +95,7 @@ Result<mustache::data> ToData(const nlohmann::json& value, const std::string& pa
     case nlohmann::json::value_t::string: {
       const auto& text = value.get_ref<const std::string&>();
       if (kind.accepts(text)) return mustache::data(text);
-      return Fail(Code::kInvalid, "{} holds a character that is not allowed in {}", path,
+      return Fail(Code::kInvalid, "{} contains a character that is not allowed in {}", path,
                   kind.suffix.substr(1));
     }
     case nlohmann::json::value_t::boolean: return mustache::data(value.get<bool>());
@@ -164,7 +164,7 @@ Result<Templates> Templates::Load(const std::filesystem::path& folder) try {
 Result<std::string> Templates::Render(std::string_view name, const nlohmann::json& values) const
     try {
   const auto found = texts_.find(name);
-  if (found == texts_.end()) return Fail(Code::kInternal, "there is no template {}", name);
+  if (found == texts_.end()) return Fail(Code::kInternal, "unknown template {}", name);
   const std::string& origin = found->second->origin;
   const Kind kind = TRY(KindOf(name));
   const auto data = ToData(values, "", kind);

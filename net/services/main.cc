@@ -93,8 +93,7 @@ int PingAndPrint(char** arguments) {
 int main(int count, char** arguments) {
   if (count == 5 && std::string_view(arguments[1]) == "ping") return PingAndPrint(arguments + 2);
   if (count < 2 || count > 3) {
-    std::fputs("usage: sf-services FOLDER [DNSMASQ] | sf-services ping FOLDER NETWORK ADDRESS\n",
-               stderr);
+    std::fputs("usage: sf-services DIR [DNSMASQ] | sf-services ping DIR NETWORK ADDRESS\n", stderr);
     return 2;
   }
   sf::log::SetUp(sf::log::Level::kInfo);

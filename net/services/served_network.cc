@@ -36,7 +36,7 @@ namespace {
 const Netblock kEverything = Netblock::Parse("0.0.0.0/0").value();
 constexpr int kLoopback = 1;
 // A default route may not lead to the LAN, so errors say which path was taken.
-constexpr char kRoutedToLan[] = "routed, because the network node lacks the LAN's bridge";
+constexpr char kRoutedToLan[] = "routed, because the network node has no bridge to the LAN";
 // Otherwise the gateway would take the routes that guests advertise.
 constexpr char kWithoutIpv6[] =
     "table ip6 guard { chain shut { type filter hook prerouting priority raw; policy drop; }; }";
@@ -58,11 +58,11 @@ Result<int> FindBridge(const std::map<std::string, Link>& links, const std::stri
                        std::uint32_t vni) {
   const auto found = links.find(BridgeName(vni));
   if (found == links.end()) {
-    return Fail(Code::kNotReady, "the bridge {} is not there", BridgeName(vni));
+    return Fail(Code::kNotReady, "bridge {} does not exist", BridgeName(vni));
   }
   if (found->second.alias != alias) {
     return Fail(Code::kConflict,
-                "a bridge {} exists that Shaken Fist did not create: its alias is '{}'",
+                "bridge {} exists but was not created by Shaken Fist: its alias is '{}'",
                 BridgeName(vni), found->second.alias);
   }
   return found->second.index;
@@ -180,7 +180,7 @@ Result<FileDescriptor> OpenServed(pid_t process, int descriptor, const std::stri
   const FileDescriptor here = TRY(OpenOwnNamespace());
   Home home(here);
   const auto fail = [&] {
-    return Fail(Code::kNotReady, "network {} is not served at this moment", network);
+    return Fail(Code::kNotReady, "the services of network {} are currently unavailable", network);
   };
   if (opened.get() < 0 || !home.Enter(opened)) return fail();
   // The number may belong to another namespace by now.
@@ -302,7 +302,7 @@ Result<void> ServedNetwork::Keep(const Host& host, BootTime now) {
   ReadLog(now);
   log::IfFailed("checking dnsmasq", CheckDnsmasq(host, now));
   TRY(KeepDnsmasq(host, now));
-  if (failures_ > 1) return Fail(Code::kInternal, "its dnsmasq keeps ending or hanging");
+  if (failures_ > 1) return Fail(Code::kInternal, "its dnsmasq keeps exiting or hanging");
   return open;
 }
 

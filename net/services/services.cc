@@ -125,7 +125,7 @@ void Services::AnswerDoor() {
   if (!request) return;
   const auto served = served_.find(request->network);
   if (served == served_.end()) {
-    (void)request->daemon->End("its network is not served at this moment");
+    (void)request->daemon->End("its network's services are currently unavailable");
     return;
   }
   // A new descriptor has the lowest free number. So streams leave a quarter to the networks.

@@ -39,10 +39,11 @@ Api::Api(ApiOptions options)
   }
   const auto& log_ins = context.auth.figures();
   context.metrics.Counter(
-      "shakenfist_logins_total", "How log-ins ended; refused: without a look at the key.", "result",
+      "shakenfist_logins_total",
+      "Login attempts by result; refused: rate-limited without checking the key.", "result",
       {{"good", log_ins.good}, {"wrong", log_ins.wrong}, {"refused", log_ins.refused}});
   context.metrics.Counter("shakenfist_api_requests_busy_total",
-                          "Calls that were turned away, as so many of their kind were under way.",
+                          "Requests rejected because too many of their kind were in progress.",
                           "what",
                           {{"uploads", context.arriving_uploads.refused()},
                            {"downloads", context.downloads.refused()},

@@ -42,7 +42,7 @@ bool IsTooDeep(std::string_view text) {
 Result<json> ParseBody(std::string_view text) {
   if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return json::object();
   if (IsTooDeep(text)) {
-    return Fail(Code::kInvalid, "the body is nested more than {} levels deep", kMaxDepth);
+    return Fail(Code::kInvalid, "the request body is nested more than {} levels deep", kMaxDepth);
   }
   json body = json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (body.is_discarded()) {
@@ -52,11 +52,11 @@ Result<json> ParseBody(std::string_view text) {
       body = json::parse(utf8, nullptr, /*allow_exceptions=*/false);
     }
     if (body.is_discarded())
-      return Fail(Code::kInvalid, "the body is not JSON in UTF-8: {}",
+      return Fail(Code::kInvalid, "the request body is not valid UTF-8 JSON: {}",
                   FindJsonError(IsTooDeep(utf8) ? text : utf8));
   }
   if (body.is_null()) return json::object();
-  if (!body.is_object()) return Fail(Code::kInvalid, "the body is not a JSON object");
+  if (!body.is_object()) return Fail(Code::kInvalid, "the request body is not a JSON object");
   return body;
 }
 

@@ -31,11 +31,11 @@ using nlohmann::json;
 
 Result<std::string> Decode(std::string_view segment) {
   auto text = http::DecodePercent(segment);
-  if (!text) return Fail(Code::kInvalid, "the path has a broken %-escape");
+  if (!text) return Fail(Code::kInvalid, "the path contains an invalid %-escape");
   const bool clean = std::none_of(text->begin(), text->end(), [](char c) {
     return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
   });
-  if (!clean) return Fail(Code::kInvalid, "the path has a control character");
+  if (!clean) return Fail(Code::kInvalid, "the path contains a control character");
   return *std::move(text);
 }
 
@@ -88,10 +88,9 @@ Result<std::vector<std::string>> SplitPath(std::string_view path) {
 Router::Router(Auth& auth, NodeTokens& node_tokens, store::CurrentPicture& rows, Metrics& metrics)
     : auth_(auth), node_tokens_(node_tokens), rows_(rows) {
   metrics.Counter("shakenfist_api_requests_total",
-                  "Calls, by the route that fits; one that is passed on counts at both nodes.",
-                  answers_);
+                  "Requests by route; a forwarded request counts on both nodes.", answers_);
   metrics.Histogram("shakenfist_api_request_seconds",
-                    "Time that each call took, until its answer began to be sent.", took_);
+                    "Request duration, up to the start of the response.", took_);
 }
 
 void Router::Add(const Route& route, Handler handler) {
@@ -210,7 +209,8 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
   }
   if (routing.route != nullptr) {
     if (allowed.contains("GET")) allowed.insert("HEAD");
-    auto refusal = http::ErrorResponse(405, fmt::format("{} is not possible here", request.method));
+    auto refusal = http::ErrorResponse(
+        405, fmt::format("method {} is not allowed for this path", request.method));
     refusal.headers.emplace_back("Allow", fmt::format("{}", fmt::join(allowed, ", ")));
     return refusal;
   }
@@ -256,12 +256,12 @@ Result<Caller> Router::Admit(const Route& route, const http::Request& request,
   }
   caller = picture->WithRelations(std::move(caller));
   if (caller.read_only && (request.method != "GET" || access == Access::kControl)) {
-    return Fail(Code::kForbidden, "the key {} can only read", caller.key_name);
+    return Fail(Code::kForbidden, "key {} is read-only", caller.key_name);
   }
   // 401 and not 403, because clients expect that here.
   if ((access == Access::kAdmin && !caller.IsAdmin()) ||
       (access == Access::kParent && !caller.MayCreateNamespaces())) {
-    return Fail(Code::kUnauthorized, "only the namespace system may do this");
+    return Fail(Code::kUnauthorized, "only the system namespace may do this");
   }
   return caller;
 }
@@ -274,10 +274,10 @@ http::Response FromRows(const Call& call, std::string body) {
   http::Response response{.body = std::move(body)};
   if (call.rows.stale) {
     const auto as_of = fmt::gmtime(static_cast<std::time_t>(call.rows.picture->as_of));
-    response.headers.emplace_back(
-        "Warning", fmt::format("110 shakenfist \"Response is Stale: the database does not answer;"
-                               " as of {:%Y-%m-%dT%H:%M:%SZ}\"",
-                               as_of));
+    response.headers.emplace_back("Warning",
+                                  fmt::format("110 shakenfist \"Response is Stale: the database is "
+                                              "unavailable; as of {:%Y-%m-%dT%H:%M:%SZ}\"",
+                                              as_of));
   }
   return response;
 }

@@ -32,13 +32,14 @@ EvidenceView WitnessView(const gossip::Witness& witness) {
     return EvidenceView{witness.name.value, found, paths};
   };
   switch (witness.evidence) {
-    case gossip::Evidence::kGone:
-      return view("gone", "its kernel is there and refused the connection");
+    case gossip::Evidence::kGone: return view("gone", "the host is up but refused the connection");
     case gossip::Evidence::kFrozen:
-      return view("frozen", "UDP and its helpers' had no answer; its kernel took a TCP connection");
+      return view(
+          "frozen",
+          "no response to direct or indirect UDP probes; the host accepted a TCP connection");
     case gossip::Evidence::kSilent: break;
   }
-  return view("silent", "UDP, its helpers' and TCP had no answer");
+  return view("silent", "no response to direct or indirect UDP probes, or to TCP");
 }
 
 /// Records have 0 or an empty text where the API has null.

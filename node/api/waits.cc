@@ -160,10 +160,9 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
 
   http::Response Defer(http::Response first, Subject subject) {
     if (!waits_.Watch(*this, std::move(subject))) {
-      return WithoutWait(
-          std::move(first),
-          fmt::format("{} requests of this namespace are waiting, which is the limit",
-                      kMaxPerNamespace));
+      return WithoutWait(std::move(first),
+                         fmt::format("this namespace has reached its limit of {} waiting requests",
+                                     kMaxPerNamespace));
     }
     first_ = std::move(first);
     return {.deferred = shared_from_this()};
@@ -189,7 +188,7 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
 Waits::Waits(const Router& router, store::CurrentPicture& rows,
              const store::AgentOperationStore& operations, Metrics& metrics)
     : router_(router), rows_(rows), operations_(operations) {
-  metrics.Gauge("shakenfist_api_waiting_requests", "Requests with ?wait whose work has not ended.",
+  metrics.Gauge("shakenfist_api_waiting_requests", "Requests with ?wait that are still waiting.",
                 [this] {
                   const std::lock_guard lock(mutex_);
                   return entries_.size();

@@ -36,7 +36,8 @@ Result<AddressBlock> AddressBlock::Parse(const std::string& text) {
                        ? longest
                        : ToNumber<int>(std::string_view(text).substr(slash + 1)).value_or(-1);
   if (bits < 0 || bits > longest) {
-    return Fail(Code::kInvalid, "'{}' has no prefix from 0 to {}", text, longest);
+    return Fail(Code::kInvalid, "'{}' has an invalid prefix length: expected 0 to {}", text,
+                longest);
   }
   return AddressBlock{*address, ipv4 ? bits + kMappedBits : bits};
 }

@@ -44,11 +44,11 @@ constexpr std::optional<Architecture> ReadArchitecture(std::string_view name) {
 /// A cluster has one architecture, because an instance may be placed on any of its nodes.
 inline Result<void> CheckSameArchitecture(Architecture cluster, Architecture node) {
   if (cluster == node) return {};
-  return Fail(Code::kConflict,
-              "the cluster runs {0} guests, and this node would run {1} guests: a cluster has one "
-              "architecture. Use an {0} machine without GUEST_ARCHITECTURE, or make a second "
-              "cluster",
-              ToString(cluster), ToString(node));
+  return Fail(
+      Code::kConflict,
+      "the cluster runs {0} guests, but this node would run {1} guests: a cluster cannot mix "
+      "architectures. Use an {0} machine without GUEST_ARCHITECTURE, or create a second cluster",
+      ToString(cluster), ToString(node));
 }
 
 }  // namespace sf

@@ -96,14 +96,14 @@ bool IsKind(const nlohmann::json& from) {
 template <class T>
 Result<void> DecodeInto(const nlohmann::json& from, T& value, std::string_view what) {
   if (from.is_discarded()) return Fail(Code::kInvalid, "{}: not JSON", what);
-  if (!IsKind<T>(from)) return Fail(Code::kInvalid, "{} is of the wrong kind", what);
+  if (!IsKind<T>(from)) return Fail(Code::kInvalid, "{} has the wrong type", what);
   Result<void> done;
   if constexpr (HasFields<T>) {
     ListFields(value, [&](const char* name, auto& member, auto... marks) {
       if (done && from.contains(name)) {
         done = DecodeInto(from[name], member, name);
       } else if (done && (std::is_same_v<decltype(marks), Required> || ...)) {
-        done = Fail(Code::kInvalid, "no {}", name);
+        done = Fail(Code::kInvalid, "{} is missing", name);
       }
     });
   } else if constexpr (HasText<T>) {

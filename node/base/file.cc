@@ -51,7 +51,7 @@ Result<File> File::Again() const {
 
 Result<std::uint64_t> File::Size() const {
   struct stat status = {};
-  if (::fstat(descriptor(), &status) != 0) return FailErrno("look at", path_);
+  if (::fstat(descriptor(), &status) != 0) return FailErrno("stat", path_);
   return static_cast<std::uint64_t>(status.st_size);
 }
 
@@ -114,7 +114,7 @@ Result<std::string> ReadWhole(const std::filesystem::path& path, std::size_t lim
     if (got == 0) return text;
     text.append(piece.data(), static_cast<std::size_t>(got));
   }
-  return Fail(Code::kTooLarge, "{} has more than {} bytes", path.string(), limit);
+  return Fail(Code::kTooLarge, "{} is larger than {} bytes", path.string(), limit);
 }
 
 Result<std::string> ReadSecret(const std::filesystem::path& path, std::size_t limit) {
@@ -127,7 +127,7 @@ Result<std::string> ReadSecret(const std::filesystem::path& path, std::size_t li
   std::error_code failure;  // If this fails, the permissions are unknown, which is refused as well.
   const perms given = std::filesystem::status(path, failure).permissions();
   if ((given & (perms::group_all | perms::others_all)) != perms::none) {
-    return Fail(Code::kInvalid, "{} may be read by others than its owner: chmod 600 it",
+    return Fail(Code::kInvalid, "{} is accessible by other users: run chmod 600 on it",
                 path.string());
   }
   return text;
@@ -191,7 +191,9 @@ Result<void> MakeFolder(const std::filesystem::path& folder, Readable readable) 
   const auto mode = std::filesystem::perms(readable == Readable::kByAll ? 0711 : 0700);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) return Fail(Code::kInternal, "cannot make {}: {}", folder.string(), error.message());
+  if (error)
+    return Fail(Code::kInternal, "cannot create directory {}: {}", folder.string(),
+                error.message());
   std::filesystem::permissions(folder, mode, error);
   if (!error) return {};
   return Fail(Code::kInternal, "cannot chmod {}: {}", folder.string(), error.message());

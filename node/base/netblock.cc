@@ -48,19 +48,23 @@ Result<IpAddress> IpAddress::Parse(std::string_view text) {
 Result<Netblock> Netblock::Parse(std::string_view text) {
   const std::size_t slash = text.find('/');
   if (slash == std::string_view::npos) {
-    return Fail(Code::kInvalid, "'{}' is not a network: it has no /prefix", text);
+    return Fail(Code::kInvalid, "'{}' is not a network: the prefix length is missing, as in /24",
+                text);
   }
   const auto network = IpAddress::Parse(text.substr(0, slash));
   std::string_view rest = text.substr(slash + 1);
   const auto prefix_length = TakeNumber(rest, kBits);
   if (!network || !prefix_length || !rest.empty()) {
-    return Fail(Code::kInvalid, "'{}' is not a network, like 192.168.10.0/24", text);
+    return Fail(Code::kInvalid,
+                "'{}' is not a network: expected CIDR notation, like 192.168.10.0/24", text);
   }
   Netblock netblock;
   netblock.network_ = *network;
   netblock.prefix_length_ = static_cast<int>(*prefix_length);
   if ((network->value & ~Mask(netblock.prefix_length_)) != 0) {
-    return Fail(Code::kInvalid, "'{}' is not a network: it has bits set behind its prefix", text);
+    netblock.network_.value &= Mask(netblock.prefix_length_);
+    return Fail(Code::kInvalid, "'{}' is not a network: host bits are set; did you mean {}?", text,
+                ToString(netblock));
   }
   return netblock;
 }

@@ -53,10 +53,11 @@ Result<PciDevice> FindDevice(const PciDevice& former, const std::vector<PciDevic
   const bool has_stranger = std::ranges::any_of(present, [&former](const PciDevice& device) {
     return device.functions.front().slot == former.functions.front().slot;
   });
-  return Fail(
-      Code::kConflict, "its device {} {}; bring it back, or rebuild the instance", former.Title(),
-      has_stranger ? "is in doubt, because that slot has another serial number or other functions"
-                   : "is gone, or is no longer bound to vfio-pci");
+  return Fail(Code::kConflict, "its device {} {}; restore the device, or rebuild the instance",
+              former.Title(),
+              has_stranger ? "may have been replaced (that slot has a different serial number or "
+                             "different functions)"
+                           : "is missing or no longer bound to vfio-pci");
 }
 
 std::optional<std::vector<PciDevice>> ChooseDevices(const std::vector<std::string>& models,

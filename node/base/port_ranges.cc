@@ -21,7 +21,7 @@ Result<PortRanges> PortRanges::Parse(std::string_view text) {
     const auto last = dash == std::string::npos ? first : ToNumber<int>(word.substr(dash + 1));
     if (!first || !last || *first < 1 || *last < *first || *last > kHighestPort) {
       return Fail(Code::kInvalid,
-                  "{:.20} is neither a port from 1 to {} nor a range like 20000-29999", word,
+                  "invalid port '{:.20}': expected 1 to {}, or a range like 20000-29999", word,
                   kHighestPort);
     }
     given.push_back({*first, *last});
@@ -34,7 +34,7 @@ Result<PortRanges> PortRanges::Parse(std::string_view text) {
     ports.ranges_.back().last = std::max(ports.ranges_.back().last, range.last);
   }
   if (ports.ranges_.size() > kMostRanges)
-    return Fail(Code::kInvalid, "there are more than {} ports and ranges", kMostRanges);
+    return Fail(Code::kInvalid, "too many ports and ranges (the maximum is {})", kMostRanges);
   return ports;
 }
 

@@ -17,8 +17,8 @@ std::span<const ReservedNetblock> ReservedNetblocks() { return kReserved; }
 Result<void> CheckNotReserved(const Netblock& block) {
   for (const auto& [netblock, what] : kReserved) {
     if (!Netblock::Parse(netblock).value().Overlaps(block)) continue;
-    return Fail(Code::kInvalid, "{} has addresses of {} ({}), which do not work in a network",
-                ToString(block), netblock, what);
+    return Fail(Code::kInvalid, "{} overlaps the reserved range {} ({})", ToString(block), netblock,
+                what);
   }
   return {};
 }

@@ -60,7 +60,7 @@ Result<std::string> DecodeBase64(std::string_view text) {
   const int status =
       sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text.data(),
                         text.size(), " \t\r\n", &length, nullptr, sodium_base64_VARIANT_ORIGINAL);
-  if (status != 0) return Fail(Code::kInvalid, "the text is not base64");
+  if (status != 0) return Fail(Code::kInvalid, "invalid base64");
   bytes.resize(length);
   return bytes;
 }

@@ -18,8 +18,8 @@ namespace {
 
 constexpr const char* kFooter =
     R"~(Exit status: 0 done; 1 refused or failed; 2 the command line or a settings file is wrong; 3 no such
-object; 4 not authenticated, or only for administrators; 5 the server, or a part of it, does not
-answer; 6 not ready, or not done in time. `run`, `ssh` and `instance execute` exit with the status of
+object; 4 not authenticated, or only for administrators; 5 the server, or a part of it, is
+unavailable; 6 not ready, or timed out. `run`, `ssh` and `instance execute` exit with the status of
 their command.
 
 Settings come from the flags, SHAKENFIST_API_URL, _NAMESPACE, _KEY, _CACERT and _ASYNC, ~/.shakenfist
@@ -131,27 +131,30 @@ void AddNoun(CLI::App& app, const Noun& noun, Parser& parser) {
 }
 
 void AddGlobalFlags(CLI::App& app, Parser& parser) {
-  app.add_option("--apiurl", parser.line.flags.url,
-                 "URL of any node's API, like https://192.0.2.11:13000; several with commas")
+  app.add_option(
+         "--apiurl", parser.line.flags.url,
+         "URL of any node's API, like https://192.0.2.11:13000; separate several with commas")
       ->type_name("URL");
-  app.add_option("--namespace", parser.line.flags.name_space,
-                 "namespace to log in to; with the key of system or of its parent, to act in")
+  app.add_option(
+         "--namespace", parser.line.flags.name_space,
+         "namespace to log in to, or to act in if you have the key of system or of its parent")
       ->type_name("NAME");
   app.add_option(
       "--key", parser.line.flags.key,
       "key of the namespace. Other users can see it on the command line: use sf login instead");
   app.add_option("--cacert", parser.line.flags.cacert,
-                 "certificate authorities (PEM) to trust besides those of the system")
+                 "CA certificates (PEM) to trust in addition to the system's")
       ->type_name("FILE");
   app.add_flag("--local", parser.line.flags.local,
-               "as root on a node: use that node's socket, without URL and key");
+               "as root on a node: use the node's local socket; needs no URL or key");
   app.add_option("--async,--async-strategy", parser.line.flags.async,
                  "how long to wait for a change: continue (not at all), pause (60 s, the "
                  "default) or block (an hour)");
   app.add_flag("--json", parser.json, "print the server's response; indented on a terminal");
-  app.add_flag("--simple", parser.simple, "print for scripts: key:value, and lists with commas");
-  app.add_flag("--pretty", parser.pretty, "print for people (the default)");
-  app.add_flag("--uuid", parser.uuids, "show UUIDs in a terminal's tables as well");
+  app.add_flag("--simple", parser.simple,
+               "output for scripts: key:value pairs and comma-separated lists");
+  app.add_flag("--pretty", parser.pretty, "human-readable output (the default)");
+  app.add_flag("--uuid", parser.uuids, "also show UUIDs in tables on a terminal");
   app.set_version_flag("--version", "sf " + ThisRelease(), "print the version");
 }
 
@@ -170,10 +173,10 @@ void AddAll(CLI::App& app, Parser& parser) {
       "login", "Log in to a cluster, and save the key and all nodes in ~/.shakenfist.");
   login
       ->add_option("url", parser.line.login_url,
-                   "like https://192.0.2.11:13000; several with commas")
+                   "API URL, like https://192.0.2.11:13000; separate several with commas")
       ->required();
   login->add_option("--fingerprint", parser.line.fingerprint,
-                    "of the cluster's CA, as sf namespace invite prints it");
+                    "fingerprint of the cluster's CA, as printed by sf namespace invite");
   app.add_subcommand("use", "Switch to another login, or list the logins.")
       ->add_option("login", parser.line.login_name, "its namespace or host");
   app.add_subcommand("logout", "Forget a login and its key.")
@@ -201,7 +204,7 @@ void AddGuestCommands(const Parser& parser) {
 /// Reads a key that was given as "-".
 Result<std::string> ReadKey() {
   std::string key = WithoutLineEnd(ReadHiddenLine("Key: "));
-  if (key.empty()) return Fail(Code::kInvalid, "there is no key on standard input");
+  if (key.empty()) return Fail(Code::kInvalid, "no key on standard input");
   return key;
 }
 
@@ -222,7 +225,7 @@ Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& wor
     if (!empty) return option.as<bool>();
   } catch (const CLI::ConversionError&) {  // The code below reports it.
   }
-  return Fail(Code::kInvalid, "{} is true or false, and not '{}'", name,
+  return Fail(Code::kInvalid, "{} must be true or false, not '{}'", name,
               empty ? "" : option.results().back());
 }
 
@@ -242,13 +245,21 @@ Result<Arguments> Collect(const VerbOptions& typed, const std::vector<std::strin
   return arguments;
 }
 
+/// Returns what the error calls a word that the parser has left over.
+std::string_view KindOfUnknown(const CLI::App& program, std::string_view word) {
+  if (word.starts_with('-')) return "unknown option";
+  const CLI::App* app = &program;
+  while (!app->get_subcommands().empty()) app = app->get_subcommands().front();
+  return app->get_require_subcommand_min() > 0 ? "unknown command" : "unexpected argument";
+}
+
 Error UsageError(const CLI::App& app, const std::vector<std::string>& words,
                  const CLI::ParseError& error) {
   // CLI11 reports a missing verb before an unknown word.
   const std::vector<std::string> unknown = app.remaining(true);
   std::string cause = error.what();
   if (!unknown.empty()) {
-    cause = fmt::format("'{}' is not known here{}", unknown.front(),
+    cause = fmt::format("{} '{}'{}", KindOfUnknown(app, unknown.front()), unknown.front(),
                         DidYouMean(words, unknown.front()));
   }
   const std::string usage = UsageOf(words);

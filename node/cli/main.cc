@@ -145,7 +145,7 @@ Result<int> RunGuarded(const CommandLine& line) {
   try {
     return Run(line);
   } catch (const nlohmann::json::exception& error) {
-    return Fail(Code::kUnavailable, "the node's answer is unexpected: {}", error.what());
+    return Fail(Code::kUnavailable, "unexpected response from the node: {}", error.what());
   }
 }
 

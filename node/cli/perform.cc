@@ -53,7 +53,7 @@ View WithIpv6(View view, const std::string& answer) {
 Result<void> AddPassword(const std::string& first, View& view, std::string& last) {
   const auto instance = TRY(ParseAnswer<InstanceView>(first));
   if (!instance.password) {
-    Warn(fmt::format("the node has shown no password; to get one: sf instance password {}",
+    Warn(fmt::format("the node did not return a password; to get one: sf instance password {}",
                      ReferenceTo(instance.name_space, instance.name)));
     return {};
   }
@@ -69,7 +69,7 @@ Result<std::string> Present(ApiClient& client, const View& view, Style style, st
                                    : view.kind == View::Kind::kRecord ? "{"
                                                                       : "";
   if (!opening.empty() && (!Trimmed(answer).starts_with(opening) || !json::accept(answer)))
-    return Fail(Code::kUnavailable, "the node's answer is unexpected: {:.200}", answer);
+    return Fail(Code::kUnavailable, "unexpected response from the node: {:.200}", answer);
   if (style.columns == 0 || style != Style::kPretty) return Render(view, style, answer);
   if (!style.uuids) {
     UseNames(client, view, &InterfaceView::network_uuid, endpoints::kListNetworks, answer);

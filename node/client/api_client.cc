@@ -54,9 +54,9 @@ bool MayUseProxy(const std::string& url) {
 }
 
 tl::unexpected<Error> TooOld(const std::string& url) {
-  return Because(
-      Reason::kUpgradeNeeded,
-      Fail(Code::kConflict, "{} has an older release, which cannot do this: upgrade it", url));
+  return Because(Reason::kUpgradeNeeded,
+                 Fail(Code::kConflict,
+                      "{} runs an older release that does not support this; upgrade it", url));
 }
 
 /// The server's error message. An answer in another format is quoted, with its status.
@@ -73,11 +73,11 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
     return tl::unexpected(Error{code, message, reason, body->field, body->shortage});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
-    return Fail(Code::kUnavailable, "{} answers {}, see {}: give that as the API URL", url, status,
-                target);
+    return Fail(Code::kUnavailable, "{} redirects (HTTP {}) to {}; use that as the API URL", url,
+                status, target);
   }
-  return Because(ReasonOfStatus(status), Fail(ToCode(status), "{} answers {}: {}", url, status,
-                                              response.body.substr(0, kMaxQuoted)));
+  return Because(ReasonOfStatus(status), Fail(ToCode(status), "{} returned HTTP {}: {}", url,
+                                              status, response.body.substr(0, kMaxQuoted)));
 }
 
 /// Escapes everything that is special in a path, also slashes (RFC 3986, section 2.3).
@@ -208,7 +208,7 @@ Result<void> ApiClient::FetchRest(std::string_view path, const HttpClient::Sink&
     }
     if (refused.head.status < 500) fetched.tag.clear();
     if (refused.head.status == 200)
-      return Fail(Code::kConflict, "the file has changed during the download: try again");
+      return Fail(Code::kConflict, "the file changed during the download; try again");
     if (refused.body.size() < kMaxRefusal) refused.body += bytes;
     return {};
   };
@@ -240,7 +240,7 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
   if (!answer) return Fail(Code::kUnavailable, "{}", answer.error().message);
   if (!answer->stream) return Refusal(settings_.url, answer->response);
   if (answer->response.head.Header("sec-websocket-accept") != WebSocket::AcceptKey(key)) {
-    return Fail(Code::kUnavailable, "{} does not speak WebSocket; is a proxy in between?",
+    return Fail(Code::kUnavailable, "{} does not support WebSocket; is there a proxy in between?",
                 settings_.url);
   }
   return std::make_unique<WebSocket>(std::move(answer->stream), WebSocket::Side::kClient);
@@ -321,8 +321,8 @@ Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
   if (lacks_call_) return TooOld(settings_.url);
   if (arrived && !call.idempotency_key.empty() && !idempotent_)
     return Fail(Code::kUnavailable,
-                "a node stopped answering, and may have created the instance; {} has an older "
-                "release, and cannot tell",
+                "a node stopped responding and may have created the instance; {} runs an older "
+                "release and cannot check",
                 settings_.url);
   auto response = Send(call);
   // A token expires after 15 minutes, and waiting may take longer. But the API also answers 401 for
@@ -378,7 +378,7 @@ Result<void> ApiClient::LogIn() {
   }
   token_ = session.access_token;
   if (token_.empty()) {
-    return Fail(Code::kUnavailable, "{} is not a Shaken Fist API: /auth gives no token",
+    return Fail(Code::kUnavailable, "{} is not a Shaken Fist API: /auth returned no token",
                 settings_.url);
   }
   idempotent_ = session.idempotency_key;
@@ -427,8 +427,7 @@ Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
   Error& error = response.error();
   // kInvalid means that the login's settings do not fit, usually because of the certificate.
   if (error.code == Code::kInvalid && !settings_.authorities.empty())
-    error.message +=
-        "; if the cluster has a new authority, ask for its fingerprint, and log in again";
+    error.message += "; if the cluster has a new CA, get its fingerprint and log in again";
   if (std::exchange(error.code, Code::kUnavailable) == Code::kInvalid) untrusted_ = error;
   return response;
 }

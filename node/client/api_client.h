@@ -33,7 +33,7 @@ Result<View> ParseAnswer(const std::string& text) {
   const auto done = codec::Read(nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false),
                                 view, "answer", {}, codec::Source::kAnswer);
   if (done) return view;
-  return Fail(Code::kUnavailable, "the node's answer is unexpected: {}", done.error().message);
+  return Fail(Code::kUnavailable, "unexpected response from the node: {}", done.error().message);
 }
 
 /// Returns a request that only names a namespace.

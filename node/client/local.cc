@@ -62,7 +62,7 @@ Result<HttpResponse> SendLocally(HttpClient& http, HttpRequest request,
   auto response = http.Request(request);
   if (response) return response;
   TRY(CheckLocalSocket(storage));
-  return Fail(Code::kUnavailable, "this host's node does not answer: {}", response.error().message);
+  return Fail(Code::kUnavailable, "the local node is not responding: {}", response.error().message);
 }
 
 Result<void> AimAtPublicPort(HttpRequest& request, std::string_view path,

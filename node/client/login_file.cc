@@ -40,7 +40,7 @@ Result<json> ReadObject(const fs::path& path) {
   if (!text) return tl::unexpected(text.error());
   json object = json::parse(ToUtf8(*std::move(text)), nullptr, false);
   if (object.is_object()) return object;
-  return Fail(Code::kInvalid, "{} is not a JSON object: move it away, and log in again",
+  return Fail(Code::kInvalid, "{} is not a JSON object: move it aside and log in again",
               path.string());
 }
 
@@ -72,7 +72,7 @@ std::vector<std::string> UrlsOf(const json& login) {
 Result<LoginFile> LoginFile::Open(const Environment& environment) {
   const auto home = environment.find("HOME");
   if (home == environment.end() || home->second.empty())
-    return Fail(Code::kInvalid, "HOME is not set: sf does not know where ~/.shakenfist is");
+    return Fail(Code::kInvalid, "cannot locate ~/.shakenfist: HOME is not set");
   LoginFile file;
   file.path_ = fs::path(home->second) / ".shakenfist";
   file.target_ = FollowLinks(file.path_);
@@ -107,15 +107,15 @@ std::string LoginFile::List() const {
 
 Result<json> LoginFile::Find(const std::string& name) const {
   if (name.empty() && present_.contains("key")) return present_;
-  if (name.empty()) return Fail(Code::kInvalid, "{} has no present login", path_.string());
+  if (name.empty()) return Fail(Code::kInvalid, "{} has no current login", path_.string());
   std::vector<json> found;
   for (const auto& [each, login] : logins_.items()) {
     if (each == name || each.starts_with(name + "@") || each.find("@" + name) != std::string::npos)
       found.push_back(login);
   }
   if (found.size() == 1 && found[0].is_object()) return found[0];
-  return Fail(Code::kInvalid, "{} {}; sf use lists them",
-              found.empty() ? "there is no login called" : "several logins are called", name);
+  return Fail(Code::kInvalid, "{} {}; run sf use to list the logins",
+              found.empty() ? "no login named" : "more than one login matches", name);
 }
 
 json LoginFile::Choose(const std::string& name_space, const std::vector<std::string>& urls) const {

@@ -17,20 +17,20 @@ Result<void> AwaitVerdict(ApiClient& client, ArtifactView artifact, bool is_pack
   const auto has_verdict = [&](Elapsed waited) -> Result<bool> {
     if (NewestVersionOf(artifact).inspection != Inspection::kPending) return true;
     if (waited < std::chrono::hours(1)) return false;
-    return Fail(Code::kNotReady, "no node has inspected the file within an hour; see sf status");
+    return Fail(Code::kNotReady, "no node inspected the file within an hour; see sf status");
   };
   TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, has_verdict,
             /*text=*/nullptr, kMaxRestart));
   const VersionView version = NewestVersionOf(artifact);
   if (version.virtual_size > 0) return {};
   if (!version.inspection && is_packed) {
-    client.WarnOnce("the file is not checked, because the node has an older release");
+    client.WarnOnce("the file was not checked because the node runs an older release");
     return {};
   }
   return InField(
       KeyOf(&ImageAdd::upload_uuid),
-      Fail(Code::kConflict, "the file is no disk image: {}",
-           version.inspection_error.value_or("it may be cut off, or refer to other files")));
+      Fail(Code::kConflict, "the file is not a valid disk image: {}",
+           version.inspection_error.value_or("it may be truncated or refer to other files")));
 }
 
 /// The blob gets its metadata first, so a name never lacks its origin.
@@ -108,8 +108,8 @@ Result<void> AddImageOnOlderNode(ApiClient& client, const std::string& name,
   auto named = AwaitVerdict(client, interim, is_packed);
   if (named) named = LabelBlob(client, name, NewestVersionOf(interim).uuid, request.metadata);
   if (const auto deleted = client.Call(endpoints::kDeleteArtifact, {interim.uuid}); !deleted)
-    client.WarnOnce(
-        fmt::format("the artifact {} is left: {}", interim.uuid, deleted.error().message));
+    client.WarnOnce(fmt::format("cannot delete temporary artifact {}: {}", interim.uuid,
+                                deleted.error().message));
   return named;
 }
 

@@ -73,7 +73,7 @@ Result<std::optional<SettingsFile>> ReadSettingsFile(const std::filesystem::path
     } else if (value.is_string()) {
       *values[known - std::begin(kNames)] = WithoutLineEnd(value.get<std::string>());
     } else if (!value.is_null()) {
-      return Fail(Code::kInvalid, "{}: {} is not a text", path.string(), name);
+      return Fail(Code::kInvalid, "{}: {} must be a string", path.string(), name);
     }
   }
   if (const auto urls = SplitUrls(file.url); !urls.empty()) {
@@ -90,8 +90,8 @@ Result<std::string> ReadAuthorities(const std::string& path) {
   std::ostringstream text;
   text << file.rdbuf();
   if (file && !text.str().empty()) return text.str();
-  return Fail(Code::kInvalid, "the authorities (--cacert, SHAKENFIST_CACERT) cannot be read: {}",
-              path);
+  return Fail(Code::kInvalid,
+              "cannot read the CA certificates (--cacert, SHAKENFIST_CACERT) from {}", path);
 }
 
 /// The reason why the file at `path` is ignored, for error messages; empty if it is used.
@@ -104,11 +104,11 @@ std::string WhyPassedOver(const std::filesystem::path& path, const SettingsFile&
     return is_other(url, file.url) && std::ranges::count(file.nodes, url) == 0;
   };
   if (is_foreign(chosen.url) || std::ranges::any_of(chosen.others, is_foreign)) {
-    return fmt::format("{} was not used, as it is for {}", path.string(), file.url);
+    return fmt::format("{} was ignored because it is for {}", path.string(), file.url);
   }
   // With a key of one's own, the rest of the file is useful for any namespace.
   if (chosen.key.empty() && is_other(chosen.name_space, file.name_space)) {
-    return fmt::format("{} was not used, as it is for namespace {}", path.string(),
+    return fmt::format("{} was ignored because it is for namespace {}", path.string(),
                        file.name_space);
   }
   return "";
@@ -119,12 +119,14 @@ Result<std::chrono::seconds> ParsePatience(const std::string& strategy) {
   if (strategy == "continue") return 0s;
   if (strategy == "pause" || strategy.empty()) return 60s;
   if (strategy == "block") return 3600s;
-  return Fail(Code::kInvalid, "--async is none of continue, pause and block: {}", strategy);
+  return Fail(Code::kInvalid, "invalid --async '{}': expected continue, pause or block", strategy);
 }
 
 Result<Settings> ReadLocalSettings(const Flags& flags, const Environment& environment) {
   if (!flags.url.empty() || !flags.key.empty()) {
-    return Fail(Code::kInvalid, "--local asks this host's node as root: give no URL and no key");
+    return Fail(
+        Code::kInvalid,
+        "--local connects to the local node as root, and cannot be combined with a URL or key");
   }
   Settings settings{.url = kLocalSocketUrl, .name_space = "system", .key = ""};
   settings.patience =
@@ -160,7 +162,7 @@ Result<Settings> ReadGivenSettings(const Flags& flags, const Environment& enviro
       continue;
     }
     if (!file->unknown.empty()) {
-      note(fmt::format("{} has {}, which is none of apiurl, namespace, key and cacert",
+      note(fmt::format("{} has the unknown setting {} (expected apiurl, namespace, key or cacert)",
                        path.string(), file->unknown));
     }
     if (settings.url.empty()) settings.others = file->nodes;
@@ -171,7 +173,7 @@ Result<Settings> ReadGivenSettings(const Flags& flags, const Environment& enviro
   }
   settings.authorities = TRY(ReadAuthorities(cacert));
   const auto missing = [&notes](const char* what, const char* flag, const char* variable) {
-    return Fail(Code::kInvalid, "no {}: run sf login URL, or give {}, or set {}{}", what, flag,
+    return Fail(Code::kInvalid, "no {}: run sf login URL, pass {}, or set {}{}", what, flag,
                 variable, notes);
   };
   if (settings.url.empty() && IsOnNode(environment))
@@ -232,8 +234,8 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
     return Fail(Code::kInvalid,
                 "you are logged in to namespace {0}, and have no key for {1}: switch with sf use "
                 "{1}, or log in with sf login {2} --namespace {1}. Trust does not let you see "
-                "or change the instances and networks of {1}. It serves only commands with a "
-                "--namespace of their own, such as sf instance create --namespace {1}",
+                "or change the instances and networks of {1}. It applies only to commands with "
+                "their own --namespace option, such as sf instance create --namespace {1}",
                 login->name_space, WithoutLineEnd(flags.name_space), login->url);
   }
   return ReadGivenOrStored(flags, environment, files);

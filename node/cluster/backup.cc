@@ -62,7 +62,7 @@ Result<void> CheckOutputIsPrivate() {
   if (S_ISREG(status.st_mode) && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
     return Fail(Code::kInvalid,
                 "a backup contains secrets, but other users can read that file: run umask 077 "
-                "first, or give the file's name");
+                "first, or pass a file name");
   }
   return {};
 }
@@ -162,7 +162,8 @@ Result<BackupDone> TakeBackup(const Config& config, const std::string& target) {
   std::error_code none;
   if (std::filesystem::exists(target, none) && !std::filesystem::is_regular_file(target, none)) {
     return Fail(Code::kInvalid,
-                "{} is no file; to write to standard output, say -. For a directory, use --to",
+                "{} is not a regular file; to write to standard output, pass '-'. For a directory, "
+                "use --to",
                 target);
   }
   // The file that a link leads to is replaced, and not the link.
@@ -189,14 +190,14 @@ Result<BackupHead> CheckRestorable(const Config& config, std::FILE* file) {
   BackupHead head = TRY(CheckBackup(file));
   if (head.schema > store::NewestStep()) {
     return Fail(Code::kConflict,
-                "the backup has schema version {}, but this sf-node knows {}: restore it with "
-                "the newest release that the cluster had (release {} made the backup)",
+                "the backup has schema version {}, but this sf-node supports up to {}: restore it "
+                "with the newest release that the cluster ran (release {} created the backup)",
                 head.schema, store::NewestStep(), head.release);
   }
   const Architecture architecture = TRY(ArchitectureOf(file));
   if (architecture != config.guest_architecture) {
     return Fail(Code::kConflict,
-                "the backup is of a cluster with {0} guests, and this node runs {1} guests: "
+                "the backup is from a cluster with {0} guests, but this node runs {1} guests: "
                 "restore it on an {0} machine",
                 ToString(architecture), ToString(config.guest_architecture));
   }

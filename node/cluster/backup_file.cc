@@ -33,7 +33,7 @@ void Update(crypto_hash_sha256_state& sum, const std::string& line) {
 }
 
 tl::unexpected<Error> Broken(std::uint64_t line, std::string_view what) {
-  return Fail(Code::kCorrupt, "the backup is broken: line {}: {}", line, what);
+  return Fail(Code::kCorrupt, "the backup is corrupt: line {}: {}", line, what);
 }
 
 bool IsName(const json& name) {
@@ -95,15 +95,15 @@ BackupReader::BackupReader(std::FILE* file) : file_(file) { crypto_hash_sha256_i
 Result<BackupHead> BackupReader::Begin() {
   const auto head = ReadLine();
   if (!head || TextAt(*head, "format") != kBackupFormat) {
-    return Fail(Code::kCorrupt, "this is not a backup of Shaken Fist");
+    return Fail(Code::kCorrupt, "not a Shaken Fist backup");
   }
   if (head->value("version", json()) != kVersion) {
-    return Fail(Code::kCorrupt, "the backup's format has version {}, and this sf-node knows {}",
+    return Fail(Code::kCorrupt, "unsupported backup format version {}: expected {}",
                 head->value("version", json()).dump(), kVersion);
   }
   const json schema = head->value("schema", json());
   if (!schema.is_number_integer() || TextAt(*head, "cluster").empty()) {
-    return Broken(1, "it has no schema or no cluster");
+    return Broken(1, "missing schema version or cluster ID");
   }
   Update(sum_, line_);
   return BackupHead{schema.get<int>(), TextAt(*head, "cluster"), TextAt(*head, "release"),
@@ -117,13 +117,13 @@ Result<std::optional<json>> BackupReader::Next() {
     return std::nullopt;
   }
   if (part.is_object()) {
-    if (!IsTable(part)) return Broken(lines_, "this is no table");
+    if (!IsTable(part)) return Broken(lines_, "invalid table header");
     columns_ = part["columns"].size();
   } else {
     const auto is_value = [](const json& value) { return value.is_null() || value.is_string(); };
     if (!part.is_array() || part.size() != columns_ ||
         !std::all_of(part.begin(), part.end(), is_value)) {
-      return Broken(lines_, "this is no row of its table");
+      return Broken(lines_, "invalid table row");
     }
   }
   Update(sum_, line_);
@@ -141,19 +141,19 @@ Result<json> BackupReader::ReadLine() {
   if (std::ferror(file_) != 0) {
     return Fail(Code::kInternal, "cannot read the backup: {}", std::strerror(errno));
   }
-  if (line_.empty()) return Broken(lines_, "its end is missing");
-  if (!line_.ends_with('\n')) return Broken(lines_, "it is cut off, or too long");
+  if (line_.empty()) return Broken(lines_, "unexpected end of file");
+  if (!line_.ends_with('\n')) return Broken(lines_, "truncated or too long");
   json line = json::parse(line_, nullptr, /*allow_exceptions=*/false);
-  if (line.is_discarded()) return Broken(lines_, "this is no JSON");
+  if (line.is_discarded()) return Broken(lines_, "invalid JSON");
   return line;
 }
 
 Result<void> BackupReader::CheckEnd(const json& end) {
   if (end.value("lines", json()) != lines_ - 1) return Broken(lines_, "lines are missing");
   if (TextAt(end, "sha256") != Sum(sum_)) {
-    return Broken(lines_, "something in it is not as it was written");
+    return Broken(lines_, "checksum mismatch");
   }
-  if (std::fgetc(file_) != EOF) return Broken(lines_ + 1, "it goes on after its end");
+  if (std::fgetc(file_) != EOF) return Broken(lines_ + 1, "unexpected data after the end");
   return {};
 }
 

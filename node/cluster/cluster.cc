@@ -158,8 +158,8 @@ void Cluster::On(const gossip::Event& event) {
   Log(event);
   if (event.kind == gossip::Event::Kind::kNameTaken) {
     return outside_.on_name_taken(
-        fmt::format("another living node has the name {}: it is at {}. Give this one another"
-                    " NODE_NAME, or stop that one",
+        fmt::format("node name {} is already in use by a running node at {}: set a different "
+                    "NODE_NAME, or stop that node",
                     settings_.self, ToText(event.said.address)));
   }
   // While others believed this node silent, they may have replaced what it has.

@@ -53,14 +53,14 @@ void AddTraffic(Adder& add) {
   add.Counter("shakenfist_gossip_datagrams_sent_total", "Datagrams sent by UDP.",
               [](F f) { return f.transport.udp_packets_out; });
   add.Counter("shakenfist_gossip_datagrams_received_total",
-              "Datagrams received by UDP, good or not.",
+              "Datagrams received by UDP, including invalid ones.",
               [](F f) { return f.transport.udp_packets_in; });
   add.Counter("shakenfist_gossip_sent_bytes_total", "Bytes sent by UDP and TCP.",
               [](F f) { return f.transport.udp_bytes_out + f.transport.tcp_bytes_out; });
   add.Counter("shakenfist_gossip_received_bytes_total", "Bytes received by UDP and TCP.",
               [](F f) { return f.transport.udp_bytes_in + f.transport.tcp_bytes_in; });
   constexpr char kDropped[] = "shakenfist_gossip_datagrams_dropped_total";
-  constexpr char kDroppedHelp[] = "Datagrams that were not let in.";
+  constexpr char kDroppedHelp[] = "Received datagrams that were dropped.";
   for (const auto& [drop, reason] : kDrops) {
     add.Counter(
         kDropped, kDroppedHelp,
@@ -69,12 +69,12 @@ void AddTraffic(Adder& add) {
   }
   add.Counter(kDropped, kDroppedHelp, [](F f) { return f.gossip.malformed; },
               {{"reason", "malformed"}});
-  add.Counter("shakenfist_gossip_sends_failed_total", "Datagrams that the kernel did not take.",
+  add.Counter("shakenfist_gossip_sends_failed_total", "Datagrams that could not be sent.",
               [](F f) { return f.transport.udp_sends_failed; });
   add.Gauge("shakenfist_gossip_connections", "TCP connections between nodes.",
             [](F f) { return f.transport.connections_open; });
   add.Counter("shakenfist_gossip_connections_refused_total",
-              "TCP connections that were turned away or ended by a limit.", [](F f) {
+              "TCP connections that were refused or closed because of a limit.", [](F f) {
                 return f.transport.connections_over_limit + f.transport.connections_expelled;
               });
 }
@@ -88,31 +88,31 @@ void AddProtocol(Adder& add) {
               },
               {{"state", std::string(ToString(state))}});
   }
-  add.Counter("shakenfist_gossip_probes_total", "Members asked whether they are there.",
+  add.Counter("shakenfist_gossip_probes_total", "Liveness probes sent to members.",
               [](F f) { return f.gossip.probes; });
-  add.Counter("shakenfist_gossip_probes_failed_total", "Probes that nobody answered.",
+  add.Counter("shakenfist_gossip_probes_failed_total", "Probes that got no response.",
               [](F f) { return f.gossip.probes_failed; });
-  add.Counter("shakenfist_gossip_refutations_total", "Suspicions of this node that it answered.",
+  add.Counter("shakenfist_gossip_refutations_total", "Suspicions about this node that it refuted.",
               [](F f) { return f.gossip.refutations; });
-  add.Counter("shakenfist_gossip_comparisons_total", "Views compared with another node's.",
+  add.Counter("shakenfist_gossip_comparisons_total", "State synchronisations with another node.",
               [](F f) { return f.gossip.syncs; });
   add.Counter("shakenfist_gossip_overslept_total",
-              "Times that this node was stopped for longer than a blink.",
+              "Times that this node stalled and missed its gossip timer.",
               [](F f) { return f.gossip.overslept; });
   add.Gauge("shakenfist_gossip_health_score",
-            "How much this node doubts its own hearing; 0 is well.",
+            "Local health score; 0 is healthy, and higher values extend probe timeouts.",
             [](F f) { return f.health_score; });
-  add.Gauge("shakenfist_gossip_rumours", "Changes that are still to be told to others.",
+  add.Gauge("shakenfist_gossip_rumours", "Updates waiting to be gossiped to other nodes.",
             [](F f) { return f.rumours; });
 }
 
 void AddRole(Adder& add) {
-  add.Gauge("shakenfist_network_services_serving", "Whether this node serves the networks.",
+  add.Gauge("shakenfist_network_services_serving", "Whether this node runs the network services.",
             [](F f) { return f.serving; });
-  add.Gauge("shakenfist_network_services_capable", "Whether this node could serve the networks.",
-            [](F f) { return f.role.ready; });
+  add.Gauge("shakenfist_network_services_capable",
+            "Whether this node could run the network services.", [](F f) { return f.role.ready; });
   add.Gauge("shakenfist_network_services_term",
-            "The highest term of who serves the networks that this node knows of.",
+            "The highest network node election term that this node has seen.",
             [](F f) { return f.role.highest.term; });
 }
 
@@ -128,17 +128,17 @@ void AddRoom(Metrics& metrics, const NodeId& self, const Cluster& cluster) {
         std::move(labels));
   };
   using A = const gossip::Advert&;
-  gauge("shakenfist_limit_cpus", "What instances may have here in all, overcommitted.",
+  gauge("shakenfist_limit_cpus", "vCPU capacity of this node, including overcommit.",
         [](A a) { return a.capacity.limit.cpus; });
-  gauge("shakenfist_limit_memory_bytes", "What instances may have here in all, overcommitted.",
+  gauge("shakenfist_limit_memory_bytes", "Memory capacity of this node, including overcommit.",
         [](A a) { return static_cast<double>(a.capacity.limit.memory_mb) * kMegabyte; });
-  gauge("shakenfist_limit_disk_bytes", "What instances may have here in all.",
+  gauge("shakenfist_limit_disk_bytes", "Disk capacity of this node for instances.",
         [](A a) { return static_cast<double>(a.capacity.limit.disk_gb) * kGigabyte; });
-  gauge("shakenfist_used_cpus", "What instances were given here.",
+  gauge("shakenfist_used_cpus", "vCPUs allocated to instances on this node.",
         [](A a) { return a.capacity.used.cpus; });
-  gauge("shakenfist_used_memory_bytes", "What instances were given here.",
+  gauge("shakenfist_used_memory_bytes", "Memory allocated to instances on this node.",
         [](A a) { return static_cast<double>(a.capacity.used.memory_mb) * kMegabyte; });
-  gauge("shakenfist_used_disk_bytes", "What instances were given here, if their disks were full.",
+  gauge("shakenfist_used_disk_bytes", "Virtual size of the instance disks on this node.",
         [](A a) { return static_cast<double>(a.capacity.used.disk_gb) * kGigabyte; });
 }
 

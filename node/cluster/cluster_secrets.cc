@@ -31,9 +31,9 @@ Result<void> CheckIsRemembered(const Config& config, const std::string& cluster_
   const auto known = RecallSecrets(config);
   if (!known || known->cluster_id == cluster_id) return {};
   return Fail(Code::kConflict,
-              "the database is that of the cluster {}, and this node belongs to {}: if its database"
-              " was lost, restore a backup (sf-node restore --replace); to have the node join the"
-              " other cluster, and set aside all instances that are here, delete {}",
+              "the database belongs to cluster {}, but this node belongs to {}: if its database "
+              "was lost, restore a backup (sf-node restore --replace); to join the other cluster "
+              "and move all instances on this node to lost-found, delete {}",
               cluster_id, known->cluster_id, PathOf(config).string());
 }
 
@@ -77,7 +77,7 @@ Result<ClusterSecrets> RecallSecrets(const Config& config) {
   const json memory = json::parse(TRY(ReadWhole(path)), nullptr, /*allow_exceptions=*/false);
   if (!memory.is_object() || memory.value("format", json()) != kFormat ||
       TextAt(memory, "cluster_id").empty() || TextAt(memory, "token_secret").empty()) {
-    return Fail(Code::kCorrupt, "{} is damaged, or of another release", path.string());
+    return Fail(Code::kCorrupt, "{} is damaged or from another release", path.string());
   }
   ClusterSecrets secrets{TextAt(memory, "cluster_id"), TextAt(memory, "token_secret"), {}};
   secrets.keys = TRY(config.gossip_key_file.empty() ? ParseKeyRing(TextAt(memory, "gossip_keys"))

@@ -25,7 +25,7 @@ Result<Key> ParseKey(std::string_view digits) {
       sodium_hex2bin(key.data(), key.size(), digits.data(), digits.size(), nullptr, &length,
                      nullptr) != 0 ||
       length != key.size()) {
-    return Fail(Code::kInvalid, "a key is not {} hexadecimal digits", kDigits);
+    return Fail(Code::kInvalid, "invalid key: expected {} hexadecimal digits", kDigits);
   }
   return key;
 }
@@ -42,8 +42,9 @@ Result<KeyRing> ParseKeyRing(std::string_view text) {
     if (text[at] != '#') ring.push_back(TRY(ParseKey(text.substr(at, end - at))));
     at = end;
   }
-  if (ring.empty()) return Fail(Code::kInvalid, "there is no key");
-  if (ring.size() > kMaxKeys) return Fail(Code::kInvalid, "there are more than {} keys", kMaxKeys);
+  if (ring.empty()) return Fail(Code::kInvalid, "no key found");
+  if (ring.size() > kMaxKeys)
+    return Fail(Code::kInvalid, "too many keys: the maximum is {}", kMaxKeys);
   return ring;
 }
 

@@ -59,9 +59,9 @@ Result<void> RotateClusterKey(store::Store& store,
   KeyRing present = TRY(ParseKeyRing(TRY(stored)));
   // Finds nodes that cannot follow before anything is changed.
   TRY(WaitForAll(present, store, patience));
-  constexpr const char* kDone[] = {"every node can open what the new key seals",
-                                   "every node seals with the new key",
-                                   "the old key is no longer known to anybody"};
+  constexpr const char* kDone[] = {"all nodes accept the new key",
+                                   "all nodes encrypt with the new key",
+                                   "all nodes have dropped the old key"};
   const char* const* done = kDone;
   for (const KeyRing& next : RotationSteps(present, MakeKeyRing().front())) {
     TRY(store.cluster.Replace(kKeyRingSetting, ToString(present), ToString(next)));

@@ -83,7 +83,7 @@ Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database&
     const std::string occasion = fmt::format("before-schema-{}", store::NewestStep());
     const auto done = BackUpOnce(config, TodaysPath(config, *id, occasion));
     if (done) return {};
-    return Fail(done.error().code, "the schema is not migrated, because the backup failed: {}",
+    return Fail(done.error().code, "the schema was not migrated, because the backup failed: {}",
                 done.error().message);
   });
 }

@@ -45,7 +45,7 @@ Result<void> CheckEmpty(const Config& config, const std::string& cluster_id) {
   if (domains.empty()) return {};
   return Fail(
       Code::kConflict,
-      "{} instances are on this host, {} among them: delete them first (sf instance delete)",
+      "this host still has instances ({}, including {}): delete them first (sf instance delete)",
       domains.size(), domains.begin()->first);
 }
 
@@ -94,14 +94,14 @@ constexpr const char* kMemories[] = {
 
 Result<void> AskForName(const Config& config) {
   fmt::print(
-      "This machine has the only copy of the cluster's database, which all its nodes use.\n"
+      "This machine has the only replica of the cluster's database, which all its nodes use.\n"
       "To delete it, type the name of the cluster ({}): ",
       config.zone);
   std::fflush(stdout);
   std::string typed;
   std::getline(std::cin, typed);
   if (Trimmed(typed) == config.zone) return {};
-  return Fail(Code::kConflict, "this is not the cluster's name: nothing was changed");
+  return Fail(Code::kConflict, "the cluster name does not match; nothing was changed");
 }
 
 bool IsAboutLastCopy(const Result<void>& done) { return !done && done.error().field == "force"; }
@@ -237,10 +237,11 @@ Result<void> LeaveCluster(const Invocation& invocation) {
                                             {"API_TLS_CERT", ""},
                                             {"API_TLS_KEY", ""},
                                             {"API_TLS_CA", ""}}));
-  fmt::print("This machine is in no cluster. Images, uploads and backups are still in {}.\n",
-             config.storage_path.string());
+  fmt::print(
+      "This machine is no longer in a cluster. Images, uploads and backups are still in {}.\n",
+      config.storage_path.string());
   if (cluster_stays)
-    fmt::print("To end its access, run this on a node: sudo sf-node rotate-secrets\n");
+    fmt::print("To revoke its access, run this on a node: sudo sf-node rotate-secrets\n");
   if (!shortage.empty()) fmt::print("Now {}. {}\n", shortage, kHowToAddReplica);
   return {};
 }

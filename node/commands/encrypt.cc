@@ -27,7 +27,7 @@ Result<void> AwaitNodes(store::Store& store, int stage, bool heeds_problems) {
       if (heeds_problems && !node.mesh_problem.empty()) {
         late += fmt::format("\n  {}: {}", node.name, node.mesh_problem);
       } else if (node.mesh_stage != stage) {
-        late += fmt::format("\n  {}: it does not follow; start it, or delete it", node.name);
+        late += fmt::format("\n  {}: has not applied the change; start or delete it", node.name);
       }
     }
     if (late.empty()) return {};
@@ -37,10 +37,11 @@ Result<void> AwaitNodes(store::Store& store, int stage, bool heeds_problems) {
 }
 
 Result<void> EncryptMesh(store::Store& store, bool off) {
-  constexpr std::array kDone = {"Frames cross the line in clear.",
-                                "All nodes send frames in clear, and have WireGuard ready.",
-                                "All nodes send frames in WireGuard, and accept both.",
-                                "The mesh is encrypted: no frame is sent or accepted in clear."};
+  constexpr std::array kDone = {
+      "Mesh traffic is not encrypted.",
+      "All nodes send unencrypted traffic and have WireGuard ready.",
+      "All nodes send through WireGuard and still accept unencrypted traffic.",
+      "The mesh is encrypted: no unencrypted traffic is sent or accepted."};
   TRY(store.nodes.CheckAllKnow(store::kEncryptionSchema));
   int stage = 0;  // A restored database may lack the row, while the nodes still encrypt.
   for (const NodeRecord& node : TRY(store.nodes.List())) stage = std::max(stage, node.mesh_stage);
@@ -67,7 +68,7 @@ Result<void> EncryptMesh(store::Store& store, bool off) {
 Result<void> Encrypt(const Invocation& invocation) {
   if (invocation.encrypted == "mesh")
     return EncryptMesh(*OpenStore(invocation.config), invocation.off);
-  if (invocation.off) return Fail(Code::kInvalid, "--off is for the mesh only");
+  if (invocation.off) return Fail(Code::kInvalid, "--off applies only to the mesh");
   return EncryptDatabase(invocation.config);
 }
 
@@ -75,8 +76,10 @@ Result<void> EncryptNewMesh(const Config& config, store::Store& store) {
   const auto can = net::WireGuard(ToMeshSettings(config, "")).Try();
   if (can) TRY(store.cluster.GetOrMake(store::kMeshEncryption, std::to_string(kLast)));
   if (!can)
-    fmt::print("Frames of guests cross the line in clear: {}. Later: sudo sf-node encrypt mesh\n",
-               can.error().message);
+    fmt::print(
+        "Guest traffic between nodes is not encrypted: {}. To encrypt it later: sudo sf-node "
+        "encrypt mesh\n",
+        can.error().message);
   return {};
 }
 

@@ -65,7 +65,7 @@ Result<std::string> ReadLegacyRules() {
   // The translator reads only files, so this is one in memory.
   const FileDescriptor file(::memfd_create("rules", MFD_CLOEXEC));
   if (::write(file.get(), saved.data(), saved.size()) != static_cast<ssize_t>(saved.size())) {
-    return Fail(Code::kInternal, "no memory for the rules of legacy iptables");
+    return Fail(Code::kInternal, "not enough memory for the legacy iptables rules");
   }
   return RunChild(
       {"iptables-restore-translate", "-f", fmt::format("/proc/{}/fd/{}", ::getpid(), file.get())},
@@ -244,10 +244,10 @@ std::vector<Finding> CheckPorts(const Config& config, const std::vector<Rules>& 
       const bool lasts = firewall == Firewall::kFirewalld || firewall == Firewall::kUfw;
       findings.push_back(
           {"ports", Verdict::kNote,
-           fmt::format("{}{} {} closes {} to other nodes: {}",
+           fmt::format("{}{} {} blocks {} from other nodes: {}",
                        rules.legacy ? "legacy iptables, " : "", by.table, by.chain, names, by.rule),
            fmt::format("{}{}", fmt::join(commands, "; "),
-                       lasts ? "" : "  # for later boots: systemctl enable sf-ports"),
+                       lasts ? "" : "  # to persist across reboots: systemctl enable sf-ports"),
            commands});
     }
   }
@@ -272,7 +272,7 @@ std::string HowToLetOut(Firewall firewall) {
                          firewall == Firewall::kIptables ? "iptables" : "iptables-legacy", links);
     case Firewall::kNftables: break;
   }
-  return fmt::format("let the filter accept what comes or goes by {}*", net::kWayOut);
+  return fmt::format("allow traffic to and from {}* in the packet filter", net::kWayOut);
 }
 
 /// Whether guests could reach the outside if this node served the networks.
@@ -280,7 +280,8 @@ Finding CheckEgress(const Config& config, const std::vector<Rules>& all) {
   const std::string& nic = config.node_egress_nic;
   if (nic.empty() || !std::filesystem::exists("/sys/class/net/" + nic)) {
     return {"egress", Verdict::kNote, fmt::format("no interface '{}'", nic),
-            "set NODE_EGRESS_NIC: without it no guest gets out while this node serves networks"};
+            "set NODE_EGRESS_NIC: without it guests have no outbound access while this is the "
+            "network node"};
   }
   const net::Knock knock = net::GuestsKnock({.nic = nic, .floating = config.floating_network});
   for (const Rules& rules : all) {
@@ -290,13 +291,13 @@ Finding CheckEgress(const Config& config, const std::vector<Rules>& all) {
       // Only that of firewalld concerns nothing but our links, and lasts.
       return {
           "egress", Verdict::kNote,
-          fmt::format("{}{} {} keeps guests from leaving by {}: {}",
+          fmt::format("{}{} {} blocks outbound guest traffic via {}: {}",
                       rules.legacy ? "legacy iptables, " : "", by->table, by->chain, nic, by->rule),
           advice,
           firewall == Firewall::kFirewalld ? std::vector{advice} : std::vector<std::string>()};
     }
   }
-  return {"egress", Verdict::kOk, "by " + nic, ""};
+  return {"egress", Verdict::kOk, "via " + nic, ""};
 }
 
 }  // namespace
@@ -304,7 +305,7 @@ Finding CheckEgress(const Config& config, const std::vector<Rules>& all) {
 std::vector<Finding> CheckFirewall(const Config& config) {
   const auto rules = ReadRules();
   if (!rules) {
-    return {{"ports", Verdict::kNote, "the packet filter cannot be read: " + rules.error().message,
+    return {{"ports", Verdict::kNote, "cannot read the packet filter: " + rules.error().message,
              "run this as root, with the packages nftables and iptables installed"}};
   }
   std::vector<Finding> findings;

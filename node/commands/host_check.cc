@@ -57,7 +57,7 @@ Finding CheckLibvirt(const Config& config) {
   if (version) return {"libvirt", Verdict::kOk, *version, ""};
   if (version.error().message.find("no answer within") != std::string::npos) {
     return {"libvirt", Verdict::kFailed, version.error().message,
-            "libvirtd is slow or hangs: try again, and then see journalctl -u libvirtd"};
+            "libvirtd is slow or hung: try again, then see journalctl -u libvirtd"};
   }
   return {"libvirt", Verdict::kFailed, version.error().message,
           fmt::format("install libvirt-daemon-system, {}, and start libvirtd",
@@ -70,7 +70,7 @@ Finding CheckEmulator(Architecture guests) {
                                        ToString(kHostArchitecture));
   if (Exists(fmt::format("/usr/bin/qemu-system-{}", KernelName(guests))))
     return {"KVM", Verdict::kNote, text,
-            "that is many times slower; GUEST_ARCHITECTURE asks for it"};
+            "emulation is much slower; it is selected by GUEST_ARCHITECTURE"};
   return {"KVM", Verdict::kFailed, text + ", but their QEMU is missing",
           fmt::format("install {}", compute::PlatformOf(guests).packages)};
 }
@@ -82,22 +82,23 @@ Finding CheckKvm(const Config& config) {
   if (usable) return {"KVM", Verdict::kOk, "ran a guest", ""};
   if (usable.error().code == Code::kTimeout) {
     return {"KVM", Verdict::kNote, usable.error().message,
-            "the host may only be busy: the node tries again, and sf node list shows the result"};
+            "the host may just be busy: the node will retry, and sf node list shows the result"};
   }
   const bool needed = config.virt_type == VirtTypeChoice::kKvm;
   return {"KVM", needed ? Verdict::kFailed : Verdict::kNote, usable.error().message,
-          needed ? "switch virtualisation on in the firmware, or set VIRT_TYPE to auto or qemu"
-                 : "instances will be emulated, which is many times slower"};
+          needed ? "enable virtualisation in the firmware, or set VIRT_TYPE to auto or qemu"
+                 : "instances will be emulated, which is much slower"};
 }
 
 Finding CheckDocker() {
   // Uses the same version of the API as the daemon, because Docker may refuse it.
   const auto containers = net::Docker(net::kDockerSocket, "").List();
-  if (containers) return {"Docker", Verdict::kOk, "answers", ""};
+  if (containers) return {"Docker", Verdict::kOk, "responding", ""};
   return {"Docker", Verdict::kNote, containers.error().message,
           Exists(net::kDockerSocket)
-              ? "dockerd is slow or has failed: try again, and then see journalctl -u docker"
-              : "install docker.io and start dockerd: without it this node cannot serve networks"};
+              ? "dockerd is slow or has failed: try again, then see journalctl -u docker"
+              : "install docker.io and start dockerd: without it this node cannot run the network "
+                "services"};
 }
 
 /// A node silently drops frames that are larger than its own MTU allows.
@@ -110,8 +111,8 @@ Finding CheckMtu(const Config& config, const std::vector<NodeRecord>& nodes) {
   }
   if (others.empty() || own == 0) return {"MTU", Verdict::kOk, std::to_string(own), ""};
   return {"MTU", Verdict::kNote,
-          fmt::format("{} here{}: large packets of guests are lost", own, others),
-          "give NODE_MESH_NIC the same MTU on all nodes"};
+          fmt::format("{} here{}: large guest packets are dropped", own, others),
+          "set the same MTU for NODE_MESH_NIC on all nodes"};
 }
 
 /// As the daemon has reported it.
@@ -151,10 +152,10 @@ std::vector<Finding> CheckDatabase(const Config& config) {
   };
   const double there = rows->front().Real(1);
   const double apart = std::max({0.0, seconds(begun) - there, there - seconds(ended)});
-  Finding clock{"clock", Verdict::kOk, fmt::format("{:.1f} s from the database's", apart), ""};
+  Finding clock{"clock", Verdict::kOk, fmt::format("{:.1f} s offset from the database", apart), ""};
   if (apart > kClockTolerance) {
     clock.verdict = Verdict::kFailed;
-    clock.advice = "let chrony or systemd-timesyncd keep the clocks of all hosts";
+    clock.advice = "synchronise the clocks of all hosts with chrony or systemd-timesyncd";
   }
   const auto nodes = store->nodes.List().value_or(std::vector<NodeRecord>());
   if (const auto same = CheckArchitecture(store->cluster, config.guest_architecture);
@@ -190,17 +191,17 @@ Finding CheckDisk(const Config& config) {
   }
   if (!AllowsDirectIo(path)) {
     return {"disk", Verdict::kFailed,
-            fmt::format("the file system of {} refuses O_DIRECT, so no guest would start",
+            fmt::format("the file system of {} does not support O_DIRECT, so guests cannot start",
                         path.string()),
-            "put STORAGE_PATH on a file system that allows it, such as ext4 or XFS"};
+            "put STORAGE_PATH on a file system that supports it, such as ext4 or XFS"};
   }
   const std::uint64_t free_gib = space->free_bytes / kGigabyte;
   const std::string text =
       fmt::format("{} GiB free for {}", free_gib, config.storage_path.string());
   if (free_gib > config.disk_reserve_gib) return {"disk", Verdict::kOk, text, ""};
-  return {
-      "disk", Verdict::kFailed, text,
-      fmt::format("free some: {} GiB are kept in reserve (DISK_RESERVE)", config.disk_reserve_gib)};
+  return {"disk", Verdict::kFailed, text,
+          fmt::format("free up disk space: {} GiB are reserved (DISK_RESERVE)",
+                      config.disk_reserve_gib)};
 }
 
 Finding CheckTemplates(const Config& config) {
@@ -215,7 +216,7 @@ Finding CheckTemplates(const Config& config) {
       checked = tl::unexpected(names.error());
   }
   if (checked) checked = net::CheckNicTemplate(*templates);
-  if (checked) return {"templates", Verdict::kOk, "can be filled", ""};
+  if (checked) return {"templates", Verdict::kOk, "valid", ""};
   return {"templates", Verdict::kFailed, checked.error().message,
           "fix the copy in TEMPLATE_PATH, or remove it to use the built-in text"};
 }
@@ -228,9 +229,9 @@ std::vector<Finding> CheckHardware(const Config& config) {
   constexpr const char* kLines = "add them from the built-in text, or remove the copy";
   std::vector<Finding> findings;
   if (hardware.devices.empty()) {
-    findings.push_back(
-        {"devices", Verdict::kOk,
-         "none is offered; to offer one, bind it: driverctl set-override SLOT vfio-pci", ""});
+    findings.push_back({"devices", Verdict::kOk,
+                        "none offered; to offer one, bind it: driverctl set-override SLOT vfio-pci",
+                        ""});
   }
   const std::string lack = compute::LackForDevices(*templates);
   for (const PciDevice& device : hardware.devices) {
@@ -247,7 +248,7 @@ std::vector<Finding> CheckHardware(const Config& config) {
   if (!compute::PlatformOf(hardware.architecture).WhyNot(compute::Feature::kWindows).empty())
     return findings;
   if (hardware.windows_problem.empty()) {
-    findings.push_back({"Windows", Verdict::kOk, "a TPM can be emulated", ""});
+    findings.push_back({"Windows", Verdict::kOk, "TPM emulation available", ""});
   } else {
     findings.push_back(
         {"Windows", Verdict::kNote, hardware.windows_problem,
@@ -272,13 +273,13 @@ Finding CheckHttps(const Config& config) {
             "set API_PUBLIC_CERT as docs/https.md describes it"};
   if ((*certificates)->server() == nullptr) return {"HTTPS", Verdict::kOk, "plain HTTP", ""};
   const std::string concern = (*certificates)->Concern();
-  if (concern.empty()) return {"HTTPS", Verdict::kOk, "the certificate can be used", ""};
+  if (concern.empty()) return {"HTTPS", Verdict::kOk, "certificate is usable", ""};
   return {"HTTPS", Verdict::kNote, "the certificate: " + concern, "renew it: see docs/https.md"};
 }
 
 Finding CheckMeshNic(const Config& config) {
   if (const auto missing = config.missing.find("NODE_IP"); missing != config.missing.end()) {
-    return {"mesh NIC", Verdict::kNote, missing->second, "the daemon waits for an address"};
+    return {"mesh NIC", Verdict::kNote, missing->second, "the daemon will wait for an address"};
   }
   const std::filesystem::path nic = std::filesystem::path("/sys/class/net") / config.node_mesh_nic;
   std::string state;
@@ -316,8 +317,8 @@ Finding CheckKernel() {
   for (const char* module : {"bridge", "vxlan", "veth", "tun", "nf_tables"}) {
     if (!KernelHas(module)) missing += missing.empty() ? module : fmt::format(", {}", module);
   }
-  if (missing.empty()) return {"kernel", Verdict::kOk, "has what meshes need", ""};
-  return {"kernel", Verdict::kNote, "no sign of " + missing,
+  if (missing.empty()) return {"kernel", Verdict::kOk, "required modules available", ""};
+  return {"kernel", Verdict::kNote, "modules not found: " + missing,
           "networks need them: install the distribution's standard kernel"};
 }
 
@@ -333,17 +334,17 @@ Finding CheckBridges() {
   const std::string setting = "net/bridge/bridge-nf-call-iptables";
   if (ReadSetting(setting) != "1") return {"bridges", Verdict::kOk, "not filtered", ""};
   return {"bridges", Verdict::kNote,
-          "bridged frames pass this host's packet filter, which may drop those of guests",
-          "set net.bridge.bridge-nf-call-iptables=0 in /etc/sysctl.d, and sysctl --system"};
+          "bridged frames go through this host's packet filter, which may drop guest traffic",
+          "set net.bridge.bridge-nf-call-iptables=0 in /etc/sysctl.d, then run sysctl --system"};
 }
 
 Finding CheckDns(const Config& config) {
   if (!config.dns_server.empty()) {
-    return {"DNS", Verdict::kOk, "guests ask " + config.dns_server, ""};
+    return {"DNS", Verdict::kOk, "guests use " + config.dns_server, ""};
   }
   return {"DNS", Verdict::kNote,
-          "guests of networks with NAT have no name server: this host's own answer only itself",
-          "set DNS_SERVER to the address of one that answers others"};
+          "guests on NAT networks have no DNS server: this host's resolvers are local only",
+          "set DNS_SERVER to the address of a resolver that guests can reach"};
 }
 
 }  // namespace
@@ -355,8 +356,8 @@ std::vector<Finding> CheckHost(const Config& config) {
   for (Finding& finding : CheckFirewall(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckDisk(config));
   if (const std::string full = compute::DescribeFullSystemDisks(); !full.empty())
-    findings.push_back(
-        {"disk", Verdict::kNote, full, "delete files: no instance can start when it is full"});
+    findings.push_back({"disk", Verdict::kNote, full,
+                        "free up disk space: instances cannot start when the disk is full"});
   for (Finding& finding : CheckServer(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckTemplates(config));
   for (Finding& finding : CheckHardware(config)) findings.push_back(std::move(finding));

@@ -39,8 +39,8 @@ Result<std::string> FindAuthority(const std::string& url, const std::string& fin
     if (found && *found == fingerprint) return certificate;
   }
   return Fail(Code::kForbidden,
-              "{} is not a node of the cluster that has made this token: the token is for another"
-              " cluster, or another machine has this address",
+              "{} is not a node of the cluster that issued this token: the token is for another "
+              "cluster, or another machine has this address",
               url);
 }
 
@@ -65,7 +65,7 @@ Result<OptionTexts> Ask(const std::string& address, const JoinToken& token, cons
     return options;
   }
   const json error = answer.is_object() ? answer.value("error", json()) : json();
-  const std::string reason = error.is_string() ? error.get<std::string>() : "no reason is given";
+  const std::string reason = error.is_string() ? error.get<std::string>() : "no reason given";
   const bool refused = response.head.status == 403 || response.head.status == 409;
   return Fail(refused ? Code::kForbidden : Code::kUnavailable, "{}: {}", url, reason);
 }
@@ -90,13 +90,13 @@ Result<JoinToken> ParseJoinToken(std::string_view text) {
     whole = IsAddress(token.addresses.back());
   }
   if (whole) return token;
-  return Fail(Code::kInvalid,
-              "this is not a whole token: copy the last line that sudo sf-node setup prints on a"
-              " node");
+  return Fail(
+      Code::kInvalid,
+      "invalid or incomplete token: copy the last line that sudo sf-node setup prints on a node");
 }
 
 Result<OptionTexts> AskToJoin(const JoinToken& token, const Config& config) {
-  Result<OptionTexts> answer = Fail(Code::kInvalid, "the token names no node");
+  Result<OptionTexts> answer = Fail(Code::kInvalid, "the token contains no node address");
   for (const std::string& address : token.addresses) {
     answer = Ask(address, token, config);
     if (answer || answer.error().code == Code::kForbidden) break;

@@ -23,8 +23,8 @@ Result<LostEntry> FindEntry(const std::vector<LostEntry>& entries, const std::st
   }
   if (found.size() == 1) return found.front();
   if (found.empty())
-    return Fail(Code::kNotFound, "lost-found has no {}: see sf-node lost-found", typed);
-  return Fail(Code::kConflict, "{} entries match {}: give the whole ID", found.size(), typed);
+    return Fail(Code::kNotFound, "no entry {} in lost-found: see sf-node lost-found", typed);
+  return Fail(Code::kConflict, "{} entries match {}: specify the full ID", found.size(), typed);
 }
 
 void PrintJson(const std::vector<LostEntry>& entries) {
@@ -42,7 +42,7 @@ void PrintJson(const std::vector<LostEntry>& entries) {
 }
 
 void PrintTable(const std::vector<LostEntry>& entries) {
-  if (entries.empty()) return fmt::print("Nothing is set aside on this node.\n");
+  if (entries.empty()) return fmt::print("No lost-found entries on this node.\n");
   static constexpr const char* kLine = "{:<40.40}  {:<24}  {:>8}  {:>10}  {}\n";
   fmt::print(kLine, "ID", "NAME", "MB", "HOURS LEFT", "REASON");
   for (const LostEntry& entry : entries) {
@@ -64,7 +64,7 @@ Result<void> UseLostFound(const Invocation& invocation) {
     return {};
   }
   if (invocation.entries.empty() && !invocation.all)
-    return Fail(Code::kInvalid, "name the entries to delete, or give --all");
+    return Fail(Code::kInvalid, "specify the entries to delete, or pass --all");
   auto chosen = invocation.all ? entries : std::vector<LostEntry>();
   for (const std::string& typed : invocation.entries)
     chosen.push_back(TRY(FindEntry(entries, typed)));

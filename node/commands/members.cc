@@ -89,12 +89,12 @@ Result<json> FetchMembers(const std::filesystem::path& storage) {
   request.timeout = 10s;
   const auto answer = HttpClient().Request(request);
   if (!answer) {
-    return Fail(answer.error().code, "this host's node does not answer: {}",
+    return Fail(answer.error().code, "sf-node on this host is not responding: {}",
                 answer.error().message);
   }
   json members = json::parse(answer->body, nullptr, false);
   if (answer->head.status != 200 || !members.is_array()) {
-    return Fail(Code::kInternal, "{} answers {}: {}", request.url, answer->head.status,
+    return Fail(Code::kInternal, "{} returned HTTP {}: {}", request.url, answer->head.status,
                 answer->body.substr(0, 200));
   }
   return members;

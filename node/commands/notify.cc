@@ -124,7 +124,8 @@ Result<void> ChangeTargets(const Invocation& invocation) {
   if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
   const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
   if (setting.size() > kMaxSettingBytes)
-    return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in all", kMaxSettingBytes);
+    return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in total",
+                kMaxSettingBytes);
   if (const auto tested = flags.test ? TestChannels(invocation.config, targets) : Result<void>();
       !tested)
     return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);

@@ -35,10 +35,10 @@ void TellChanges(const std::vector<PublishedPort>& published, const PortRanges& 
                  const PortRanges& now, const std::string& owner) {
   for (const auto& [port, to, is_public] : published) {
     if (is_public && !now.Contains(port)) {
-      fmt::print("The nodes no longer answer port {} of {}, until it is in the list again.\n", port,
+      fmt::print("Public port {} of {} is disabled until you add it to --publish again.\n", port,
                  owner);
     } else if (is_public && !before.Contains(port)) {
-      fmt::print("The nodes answer port {} of {} again.\n", port, owner);
+      fmt::print("Public port {} of {} is enabled again.\n", port, owner);
     }
   }
 }
@@ -68,16 +68,17 @@ Result<void> OfferPublicPorts(store::Store& store, const PortRanges& ports) {
   }
   for (const int port : net::ListeningPorts()) {
     if (ports.Contains(port))
-      fmt::print("A program of this machine listens on port {}, and keeps it here.\n", port);
+      fmt::print("Port {} is in use by a local program, so this machine will not forward it.\n",
+                 port);
   }
   return {};
 }
 
 std::string DescribeOpenPorts(const Config& config, store::Store& store) {
   std::string text = fmt::format(
-      "Unless a firewall closes them, everybody reaches the API ({0}/tcp), and gossip and "
+      "Unless a firewall blocks them, anyone can reach the API ({0}/tcp), and gossip and "
       "WireGuard\n"
-      "({1}/tcp, {1}/udp and {2}/udp), which ignore strangers.\n",
+      "({1}/tcp, {1}/udp and {2}/udp), which ignore unauthenticated traffic.\n",
       config.api_port, config.gossip_port, config.gossip_port + 1);
   const std::string offered = store.cluster.GetOrEmpty(store::kPublicPorts).value_or("");
   if (!offered.empty())

@@ -9,7 +9,7 @@ namespace sf {
 namespace {
 
 Finding RestartFinding(const std::string& unit, const std::string& replaced) {
-  if (replaced.empty()) return {"restart", Finding::Verdict::kOk, unit + " needs none", ""};
+  if (replaced.empty()) return {"restart", Finding::Verdict::kOk, unit + " is up to date", ""};
   return {"restart", Finding::Verdict::kNote,
           fmt::format("{} still uses the old {}", unit, replaced),
           fmt::format("sudo systemctl restart {}, on one machine at a time; or for all machines: "

@@ -46,12 +46,12 @@ void PrintAtOnce(const std::string& line) {
 Result<void> ConfirmRotation(bool guess) {
   std::string answer = guess ? "no" : "yes";
   if (::isatty(STDIN_FILENO) == 1) {
-    fmt::print("Go ahead? [y/N] ");
+    fmt::print("Continue? [y/N] ");
     std::fflush(stdout);
     std::getline(std::cin, answer);
   }
   if (Lowered(answer).starts_with('y')) return {};
-  return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
+  return Fail(Code::kConflict, "aborted, nothing was changed; pass --yes to skip the confirmation");
 }
 
 /// Gives the user of the cluster's own MariaDB the stored password that is `used`.
@@ -101,13 +101,13 @@ class SecretsRotation {
 Result<void> SecretsRotation::CheckTakesPart(const NodeRecord& node) const {
   if (!nodes_.contains(node.name)) {
     return Fail(Code::kConflict,
-                "node {} has joined meanwhile: if it must not get the new secrets, switch it off "
-                "and delete it",
+                "node {} joined during the rotation: if it must not get the new secrets, power it "
+                "off and delete it",
                 node.name);
   }
   if (node.state == "stopped" ||
       std::chrono::duration<double>(node.silent_for) > RotationPatience().silence)
-    return Fail(Code::kConflict, "node {} is off, and would be locked out: start or delete it",
+    return Fail(Code::kConflict, "node {} is down and would be locked out: start or delete it",
                 node.name);
   return {};
 }
@@ -128,7 +128,7 @@ Result<void> SecretsRotation::AwaitEach(
     if (waiting.empty()) return {};
     if (is_late) {
       return Fail(Code::kTimeout,
-                  "these nodes have not taken the secrets: {}; journalctl -u sf-node says why",
+                  "these nodes have not loaded the secrets: {}; see journalctl -u sf-node on them",
                   fmt::join(waiting, ", "));
     }
   }
@@ -147,13 +147,13 @@ Result<void> SecretsRotation::Prepare() {
   new_authority_ = invocation_.new_authority || !secrets_.authority.spare.empty();
   if (new_authority_ && secrets_.authority.used.empty()) {
     return Fail(Code::kConflict,
-                "sf-node setup did not make the certificates of this cluster: leave out "
-                "--authority, and see docs/https.md");
+                "sf-node setup did not create this cluster's certificates: omit --authority and "
+                "see docs/https.md");
   }
   for (const NodeRecord& node : TRY(store_.nodes.List())) nodes_.emplace(node.name, node);
   if (!nodes_.contains(NodeId(config_.node_name)))
-    return Fail(Code::kConflict, "this machine is no node: run this command on a node");
-  PrintAtOnce("Waiting for a heartbeat of each node.");
+    return Fail(Code::kConflict, "this machine is not a node: run this command on a node");
+  PrintAtOnce("Waiting for a heartbeat from each node.");
   TRY(AwaitEach(
       [this](const NodeRecord& node) { return node.last_seen != nodes_.at(node.name).last_seen; }));
   if (!secrets_.rotation.empty()) TRY(AwaitStep());
@@ -165,13 +165,13 @@ Result<void> SecretsRotation::PrepareDatabase() {
   for (const SqlUrl::Host& host : hosts) {
     if (std::ranges::none_of(nodes_, [&](const auto& node) { return node.second.ip == host.name; }))
       return Fail(Code::kConflict,
-                  "the copy of the database at {} is on no node, and would be locked out: see sudo "
+                  "the database replica at {} is not on a node and would be locked out: see sudo "
                   "sf-node database",
                   host.name);
     if (TRY(CountConnectedCopies(config_, host.name)) > hosts.size()) {
       return Fail(Code::kConflict,
-                  "a deleted machine still runs its copy of the database, and would get the new "
-                  "secrets: switch it off");
+                  "a deleted machine still runs its database replica and would get the new "
+                  "secrets: power it off");
     }
   }
   if (secrets_.database_password.used.empty())
@@ -189,8 +189,9 @@ Result<void> SecretsRotation::Announce() {
   std::vector<NodeId> machines;
   machines.reserve(nodes_.size());
   for (const auto& node : nodes_) machines.push_back(node.first);
-  fmt::print("These nodes get the new secrets: {}\n", fmt::join(machines, ", "));
-  if (new_authority_) fmt::print("The authority changes, so all clients must log in again.\n");
+  fmt::print("These nodes will get the new secrets: {}\n", fmt::join(machines, ", "));
+  if (new_authority_)
+    fmt::print("The certificate authority will change, so all clients must log in again.\n");
   for (const NodeId& deleted : TRY(store_.nodes.ListDeleted())) machines.push_back(deleted);
   store::MachineKeys keys = TRY(store::ReadMachineKeys(store_.database));
   std::erase_if(keys.unknown, [&](const std::string& key) {
@@ -198,11 +199,15 @@ Result<void> SecretsRotation::Announce() {
     return machine.empty() || nodes_.contains(machine);
   });
   if (!keys.orphaned.empty())
-    fmt::print("These keys of system go, because they were made on deleted machines: {}\n",
-               fmt::join(keys.orphaned, ", "));
+    fmt::print(
+        "These keys in namespace system will be revoked, because they were created on deleted "
+        "machines: {}\n",
+        fmt::join(keys.orphaned, ", "));
   if (!keys.unknown.empty())
-    fmt::print("These older keys of system go, because they are named after deleted machines: {}\n",
-               fmt::join(keys.unknown, ", "));
+    fmt::print(
+        "These older keys in namespace system will be revoked, because they are named after "
+        "deleted machines: {}\n",
+        fmt::join(keys.unknown, ", "));
   keys_ = std::move(keys.orphaned);
   keys_.insert(keys_.end(), keys.unknown.begin(), keys.unknown.end());
   return invocation_.yes ? Result<void>() : ConfirmRotation(!keys.unknown.empty());
@@ -211,7 +216,7 @@ Result<void> SecretsRotation::Announce() {
 Result<void> SecretsRotation::WithdrawKeys() {
   for (const std::string& key : keys_) {
     TRY(store_.namespaces.DeleteKey(kSystemNamespace, key));
-    PrintAtOnce(fmt::format("The key {} of a deleted machine is withdrawn.", key));
+    PrintAtOnce(fmt::format("Revoked key {} of a deleted machine.", key));
   }
   return store_.join_tokens.WithdrawUnused();
 }
@@ -234,11 +239,11 @@ Result<void> SecretsRotation::TakeStep(const std::string& done) {
 }
 
 Result<void> SecretsRotation::Rotate() {
-  PrintAtOnce("The secrets change now. That takes some minutes.");
+  PrintAtOnce("Rotating the secrets. This takes a few minutes.");
   // This key comes first, because the database admits each machine that gossips with it.
   if (config_.gossip_key_file.empty()) {
     TRY(RotateClusterKey(store_, [](const std::string&) {}));
-    PrintAtOnce("Gossip has a new key.");
+    PrintAtOnce("Rotated the gossip key.");
   }
   const auto all = {&secrets_.token_secret, &secrets_.database_password,
                     &secrets_.database_identity, &secrets_.authority};
@@ -249,7 +254,7 @@ Result<void> SecretsRotation::Rotate() {
   }
   TRY(TakeStep("All nodes use the new secrets."));
   for (store::SharedSecret* const secret : all) secret->spare.clear();
-  return TakeStep("All nodes refuse the old secrets.");
+  return TakeStep("All nodes reject the old secrets.");
 }
 
 Result<void> SecretsRotation::PrintWhatRemains() const {
@@ -257,21 +262,24 @@ Result<void> SecretsRotation::PrintWhatRemains() const {
   const std::string fingerprint = FingerprintOf(store::CertificatesOf(secrets_.authority));
   if (new_authority_) {
     fmt::print(
-        "Clients on other machines log in again, with their old keys:\n"
+        "Clients on other machines must log in again, with their existing keys:\n"
         "  sf login {} --namespace NAME --fingerprint {}\n",
         ApiUrl(config_), fingerprint);
   }
   const auto keys = TRY(store_.namespaces.Find(kSystemNamespace)).key_names;
-  fmt::print("\nThese are unchanged:\n* The keys of users. The namespace system has: {}\n",
-             fmt::join(keys, ", "));
+  fmt::print(
+      "\nThese are unchanged:\n"
+      "* User keys. In namespace system: {}\n",
+      fmt::join(keys, ", "));
   if (!new_authority_ && !secrets_.authority.used.empty()) {
     fmt::print(
-        "* The certificate authority. With a deleted machine or an old backup, somebody can pose\n"
-        "  as a node, and collect the keys of clients. --authority ends that.\n"
+        "* The certificate authority. Anyone with a deleted machine or an old backup can "
+        "impersonate\n"
+        "  a node and collect client keys. Pass --authority to replace it.\n"
         "  Its fingerprint is {}\n",
         fingerprint);
   }
-  if (!IsOwnDatabase(config_)) fmt::print("* The password of your own database, in SQL_URL.\n");
+  if (!IsOwnDatabase(config_)) fmt::print("* The password of the external database, in SQL_URL.\n");
   if (!config_.gossip_key_file.empty()) fmt::print("* The key in GOSSIP_KEY_FILE.\n");
   if (std::ranges::any_of(nodes_, [](const auto& node) { return !node.second.public_url.empty(); }))
     fmt::print("* The public certificate. Revoke it if a deleted machine had it.\n");
@@ -289,7 +297,7 @@ Result<void> RotateSecrets(const Invocation& invocation) {
   TRY(rotation.Announce());
   TRY(rotation.WithdrawKeys());
   if (const auto done = rotation.Rotate(); !done) {
-    return Fail(done.error().code, "{}. The old secrets may still work, so repeat this command",
+    return Fail(done.error().code, "{}. The old secrets may still work, so rerun this command",
                 done.error().message);
   }
   return rotation.PrintWhatRemains();

@@ -53,7 +53,8 @@ void NoteCowDisks(const Config& config, std::vector<Finding>& findings) {
   if (disks.empty()) return;
   findings.push_back(
       {"btrfs", Finding::Verdict::kNote,
-       fmt::format("these disks lack NOCOW, and can become unreadable: {}", fmt::join(disks, " ")),
+       fmt::format("these disks are missing the NOCOW attribute and can become unreadable: {}",
+                   fmt::join(disks, " ")),
        "stop the instance, and run for each FILE: cp -p --reflink=never FILE FILE.new && sync "
        "FILE.new && mv FILE.new FILE"});
 }

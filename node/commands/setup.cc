@@ -49,7 +49,7 @@ Result<void> CheckCanBegin(const Config& config) {
   if (config.api_tls_cert == NodeCertificatePath(config.storage_path) &&
       !Exists(config.storage_path / "instances")) {
     return Fail(Code::kConflict,
-                "this machine is a node, but its files are not in {}: mount their disk. If that is "
+                "this machine is a node, but its files are not in {}: mount that disk. If it is "
                 "lost, run sudo sf-node clear-host --all",
                 config.storage_path.string());
   }
@@ -57,8 +57,8 @@ Result<void> CheckCanBegin(const Config& config) {
   if (missing != config.missing.end()) return Fail(Code::kNotReady, "{}", missing->second);
   if (IsOwnAddress(config.node_ip)) return {};
   return Fail(Code::kInvalid,
-              "no interface of this machine has the address {}: give --node-ip one that ip address "
-              "shows. If a provider translates it to another one, that is --public-address",
+              "no interface of this machine has the address {}: set --node-ip to one that 'ip "
+              "address' shows. For an address behind a provider's NAT, use --public-address",
               config.node_ip);
 }
 
@@ -67,12 +67,12 @@ void PrintPlan(const Config& config, const std::string& cluster) {
   const auto line = [](const char* what, const std::string& is, const char* flag) {
     fmt::print("  {:<9} {:<44} {}\n", what, is, flag);
   };
-  fmt::print("This machine becomes the first node of {}:\n\n", cluster);
+  fmt::print("This machine will become the first node of {}:\n\n", cluster);
   line("name", config.node_name, "--node-name");
   line("address", fmt::format("{} ({})", config.node_ip, config.node_mesh_nic), "--node-ip");
   line("storage", config.storage_path.string(), "--storage-path");
   line("database",
-       config.sql.hosts.empty() ? "a MariaDB of its own on this machine"
+       config.sql.hosts.empty() ? "a dedicated MariaDB on this machine"
                                 : WithoutPassword(config.sql),
        "--sql-url FILE");
   fmt::print("\n");
@@ -80,7 +80,7 @@ void PrintPlan(const Config& config, const std::string& cluster) {
 
 /// No answer, for example without a terminal, means no.
 bool Agrees() {
-  fmt::print("Go ahead? [Y/n] ");
+  fmt::print("Continue? [Y/n] ");
   std::fflush(stdout);
   std::string answer;
   return std::getline(std::cin, answer) &&
@@ -89,15 +89,14 @@ bool Agrees() {
 
 Result<void> CheckCanInvite(const Config& config) {
   if (config.api_tls_cert != NodeCertificatePath(config.storage_path)) {
-    return Fail(Code::kConflict, "its certificates are not those of sf-node setup");
+    return Fail(Code::kConflict, "this node's certificates were not created by sf-node setup");
   }
   if (!config.gossip_key_file.empty()) {
-    return Fail(Code::kConflict, "its gossip key is in a file (GOSSIP_KEY_FILE)");
+    return Fail(Code::kConflict, "this node's gossip key is in a file (GOSSIP_KEY_FILE)");
   }
   for (const auto& [name, port] : config.sql.hosts) {
     if (name == "localhost" || name == "::1" || name.starts_with("127.")) {
-      return Fail(Code::kConflict, "its SQL_URL names {}, which is another host on each machine",
-                  name);
+      return Fail(Code::kConflict, "SQL_URL points to {}, which other machines cannot reach", name);
     }
   }
   return {};
@@ -140,7 +139,7 @@ Result<void> PrintConcerns(const Config& config) {
   fmt::print("{}", ToLines(findings, /*also_ok=*/false));
   if (AllWell(findings)) return {};
   return Fail(Code::kUnavailable,
-              "fix what is marked FAILED above; sudo sf-node check looks at it again");
+              "fix the checks marked FAILED above, then run sudo sf-node check");
 }
 
 /// Keeps a certificate of the operator. A cluster that was set up by hand gets no authority,
@@ -205,7 +204,7 @@ Result<std::size_t> UseBackup(const Revival& revival, Config& config, OptionText
                               const std::string& config_file) {
   if (RecallSecrets(config)) {
     fmt::print(
-        "This machine is a node of that cluster, so only missing and damaged files are "
+        "This machine is already a node of that cluster, so only missing and damaged files are "
         "restored.\n");
     return RestoreMissingFiles(config, revival);
   }
@@ -231,14 +230,15 @@ Result<void> SetUp(const Invocation& invocation) {
   }
   const std::optional<Revival> revival = TRY(FindRevival(invocation, known));
   if (known && invocation.dry_run) {
-    fmt::print("This machine is a node. Setup would complete what is missing, and check it.\n");
+    fmt::print("This machine is already a node. Setup would run any missing steps and checks.\n");
   } else if (!known) {
     PrintPlan(config, revival ? "the cluster " + revival->head.cluster_id : "a new cluster");
     if (revival) PrintRevival(config, *revival);
   }
   if (invocation.dry_run) return {};
   if (!known && !invocation.yes && !Agrees()) {
-    return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
+    return Fail(Code::kConflict,
+                "aborted, nothing was changed; pass --yes to skip the confirmation");
   }
   OptionTexts options = invocation.given;
   if (known) {
@@ -255,13 +255,12 @@ Result<void> SetUp(const Invocation& invocation) {
   auto well = PrintConcerns(config);
   if (unrestored > 0) {
     well = Fail(Code::kNotFound,
-                "the cluster runs, but lacks the files named above: repeat this command with a "
-                "backup that has them");
+                "the cluster is running, but the files listed above are missing: rerun this "
+                "command with a backup that contains them");
   }
   fmt::print("{}", DescribeOpenPorts(config, *store));
   if (store->cluster.GetOrEmpty(store::kNotifications) == "")
-    fmt::print(
-        "Notifications are off. To hear of problems by chat or mail: sf-node notify --help\n");
+    fmt::print("Notifications are off. To get alerts by chat or mail: sf-node notify --help\n");
 
   const auto token = MakeToken(config);
   if (!token) {
@@ -270,7 +269,7 @@ Result<void> SetUp(const Invocation& invocation) {
     return well;
   }
   fmt::print(
-      "\nTo add a machine, install the package there, and type within an hour:\n\n"
+      "\nTo add a machine, install the package on it and run this within an hour:\n\n"
       "    sudo sf-node join {}\n",
       ToText(*token));
   return well;
@@ -280,11 +279,10 @@ Result<void> Join(const Invocation& invocation) {
   Config config = invocation.config;
   TRY(CheckCanBegin(config));
   if (const auto known = RecallSecrets(config); known && !config.sql.hosts.empty()) {
-    return Fail(
-        Code::kConflict,
-        "this machine is a node of the cluster {} already: to complete or check it, run sudo"
-        " sf-node setup; to have it leave, sudo sf-node clear-host --all",
-        known->cluster_id);
+    return Fail(Code::kConflict,
+                "this machine is already a node of cluster {}: to complete or check it, run sudo "
+                "sf-node setup; to leave the cluster, run sudo sf-node clear-host --all",
+                known->cluster_id);
   }
   std::string text = invocation.join_token;
   if (text.empty()) std::getline(std::cin, text);
@@ -340,9 +338,10 @@ Result<Config> MakeNode(Config config, OptionTexts options, const Invocation& in
     TRY(ChangeUnit("sf-ports", UnitAction::kStart));
   }
   TRY(ChangeUnit("sf-node", changed ? UnitAction::kRestart : UnitAction::kStart));
-  fmt::print("The service sf-node runs. The web page is {}/ui\n", ApiUrl(config));
+  fmt::print("The sf-node service is running. Web UI: {}/ui\n", ApiUrl(config));
   const auto settings = WriteUserSettings(config, *store);
-  fmt::print("{}\n", settings ? *settings : "no settings for sf: " + settings.error().message);
+  fmt::print("{}\n", settings ? *settings
+                              : "Cannot write the settings for sf: " + settings.error().message);
   return config;
 }
 

@@ -22,10 +22,11 @@ Result<void> Systemctl(const char* verb, const std::string& unit) {
 }  // namespace
 
 Result<void> CheckCanChangeServices() {
-  if (::geteuid() != 0) return Fail(Code::kForbidden, "this changes the machine: run it with sudo");
+  if (::geteuid() != 0)
+    return Fail(Code::kForbidden, "this command requires root: run it with sudo");
   if (std::filesystem::exists("/run/systemd/system")) return {};
   return Fail(Code::kUnavailable,
-              "systemd does not run here: docs/installation.md has the steps to do by hand");
+              "systemd is not running: see docs/installation.md for the manual steps");
 }
 
 Result<void> ChangeUnit(const std::string& unit, UnitAction action) {
@@ -36,7 +37,7 @@ Result<void> ChangeUnit(const std::string& unit, UnitAction action) {
                                                              : "restart",
                               unit);
   if (done) return {};
-  return Fail(done.error().code, "the service {} does not {}: {}; see journalctl -u {}", unit,
+  return Fail(done.error().code, "service {} failed to {}: {}; see journalctl -u {}", unit,
               stop ? "stop" : "start", done.error().message, unit);
 }
 

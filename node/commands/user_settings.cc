@@ -94,14 +94,14 @@ std::string ApiUrl(const Config& config) {
 
 Result<std::string> WriteUserSettings(const Config& config, store::Store& store) {
   const passwd* const user = FindCaller();
-  if (user == nullptr) return Fail(Code::kNotFound, "the user who called sudo is not known");
+  if (user == nullptr) return Fail(Code::kNotFound, "cannot determine which user ran sudo");
   const std::filesystem::path path = PathOf(*user);
   if (std::filesystem::exists(path) && !IsOutdated(path, config, store)) {
-    return fmt::format(
-        "{} was there, and is unchanged{}", path.string(),
-        IsOfCluster(ReadSettings(path), config)
-            ? ""
-            : ". It has another address: to use this one, remove the file and repeat setup");
+    return fmt::format("{} already exists and was not changed{}", path.string(),
+                       IsOfCluster(ReadSettings(path), config)
+                           ? ""
+                           : ". It points to a different address: to use this node, remove the "
+                             "file and rerun setup");
   }
   const std::string key = RandomHex(kKeyBytes);
   const std::string name = KeyName(user->pw_name, config.node_name);
@@ -111,9 +111,9 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
       {"apiurl", ApiUrl(config)}, {"namespace", kSystemNamespace.value}, {"key", key}};
   if (!config.api_tls_cert.empty()) settings["cacert"] = config.api_tls_ca;
   const ActingAs acting(*user);
-  if (!acting) return Fail(Code::kInternal, "cannot act as {}", user->pw_name);
+  if (!acting) return Fail(Code::kInternal, "cannot switch to user {}", user->pw_name);
   TRY(WriteWhole(path, settings.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary));
-  return fmt::format("{} has the address and a key for sf", path.string());
+  return fmt::format("Saved the API address and a key for sf in {}", path.string());
 }
 
 NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes) {
@@ -137,7 +137,7 @@ Result<void> MoveUserSettings(const Config& config, const std::string& old_ip) {
   const passwd* const user = FindCaller();
   if (user == nullptr) return {};
   const ActingAs acting(*user);
-  if (!acting) return Fail(Code::kInternal, "cannot act as {}", user->pw_name);
+  if (!acting) return Fail(Code::kInternal, "cannot switch to user {}", user->pw_name);
   Config before = config;
   before.node_ip = old_ip;
   nlohmann::json settings = ReadSettings(PathOf(*user));

@@ -114,14 +114,13 @@ Result<void> VerifyStoredFiles(const fs::path& storage) {
     }
   }
   bar.Clear();
-  fmt::print("Files read: {}, with {} MB. Damaged: {}.\n", files.size() - unchecked, total >> 20,
+  fmt::print("Files read: {} ({} MB). Damaged: {}.\n", files.size() - unchecked, total >> 20,
              damaged.size());
   std::fflush(stdout);
   const std::size_t left = unchecked + ReportRepairs(storage, damaged);
   std::fflush(stdout);
   if (left == 0) return {};
-  return Fail(Code::kCorrupt, "files that are damaged or unreadable: {}; see docs/integrity.md",
-              left);
+  return Fail(Code::kCorrupt, "damaged or unreadable files: {}; see docs/integrity.md", left);
 }
 
 }  // namespace sf

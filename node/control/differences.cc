@@ -199,10 +199,10 @@ Result<void> CheckMayReplace(const ChangeView& change, const json& body) {
   }
   return Because(
       Reason::kMustReplace,
-      InField(
-          fields.empty() ? "" : fields.front(),
-          Fail(Code::kConflict, "{} cannot change in place; send replace to allow the loss of {}",
-               fmt::join(fields, ", "), change.loses_disks ? "disks" : "the network")));
+      InField(fields.empty() ? "" : fields.front(),
+              Fail(Code::kConflict,
+                   "{} cannot be changed in place; set replace to allow the loss of {}",
+                   fmt::join(fields, ", "), change.loses_disks ? "disks" : "the network")));
 }
 
 }  // namespace sf::control

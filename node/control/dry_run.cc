@@ -237,9 +237,10 @@ Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& calle
       }
     }
     if (std::chrono::steady_clock::now() > deadline) {
-      return InField("steps",
-                     Fail(Code::kTooLarge, "these steps take longer than {} s; send fewer at once",
-                          kLongestDryRun.count()));
+      return InField(
+          "steps",
+          Fail(Code::kTooLarge, "the dry run took longer than {} s; send fewer steps per request",
+               kLongestDryRun.count()));
     }
     std::size_t number = *due.begin();
     if (!put_off.empty() && due.size() > 1 && DeletesMachine(steps[number]))

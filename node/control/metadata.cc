@@ -25,16 +25,16 @@ bool IsFalsy(const json& value) {
 
 Result<void> CheckMetadata(const std::string& key, const json& value) {
   if (key.empty() || key.size() > kMaxMetadataKey) {
-    return Fail(Code::kInvalid, "a metadata key has 1 to {} bytes", kMaxMetadataKey);
+    return Fail(Code::kInvalid, "a metadata key must be 1 to {} bytes long", kMaxMetadataKey);
   }
   // No path can contain such a key, so it could not be removed.
   if (std::any_of(key.begin(), key.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; })) {
-    return Fail(Code::kInvalid, "a metadata key contains a control character");
+    return Fail(Code::kInvalid, "a metadata key must not contain control characters");
   }
   if (IsFalsy(value))
     return Fail(Code::kInvalid,
-                "metadata {:.60} has no value: the API takes neither false, 0 nor an empty one; "
-                "send it as text",
+                "metadata {:.60} has no value: the API does not accept false, 0 or an empty value; "
+                "send it as a string",
                 key);
   return {};
 }

@@ -20,7 +20,7 @@ Result<Record> OnlyOne(std::vector<Record> found, std::string_view kind, std::st
   if (found.size() > 1) {
     return Fail(
         Code::kInvalid,
-        "{} {}s are called {:.255}; use a UUID, or NAMESPACE/NAME if their namespaces differ",
+        "{} {}s are named {:.255}; use a UUID, or NAMESPACE/NAME if their namespaces differ",
         found.size(), kind, ref);
   }
   return std::move(found.front());

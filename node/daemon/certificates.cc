@@ -158,14 +158,14 @@ void Certificates::NoteExpiry() {
     first = *other;
     of = "the public certificate";
   }
-  if (!first.authority.empty()) of = "the authority " + first.authority;
+  if (!first.authority.empty()) of = "the CA " + first.authority;
   expiry_.Write({first.time, of});
 }
 
 std::string Certificates::Concern() const {
   if (!speaks_tls()) return {};
   if (!server_.IsFor(node_ip_)) {
-    return fmt::format("it is not for {}, so other nodes will not take it", node_ip_);
+    return fmt::format("it is not valid for {}, so other nodes will reject it", node_ip_);
   }
   const Expiry first = expiry();
   const auto left = first.time - Clock::now();
@@ -233,7 +233,8 @@ Result<void> EnsureNodeCertificate(const Config& config, store::Store& store) {
   const auto path = NodeCertificatePath(config.storage_path);
   if (config.api_tls_cert != path) return {};
   const store::SharedSecret authority = TRY(store::ReadSharedSecrets(store.database)).authority;
-  if (authority.used.empty()) return Fail(Code::kNotFound, "the cluster has no authority");
+  if (authority.used.empty())
+    return Fail(Code::kNotFound, "the cluster has no certificate authority");
   TRY(TrustAuthority(config, authority));
   const std::string issuer = store::CertificatesOf({authority.used});
   if (ReadWhole(path).value_or("").ends_with(issuer) && IsGood(path, config)) return {};

@@ -21,7 +21,8 @@ Result<void> CheckTurnToRestart(const Config& config, store::Store& store,
     if (host.name == config.node_ip) break;
     const auto node = std::ranges::find(nodes, host.name, &NodeRecord::ip);
     if (node != nodes.end() && node->rotation != rotation)
-      return Fail(Code::kNotReady, "the copy of the database on {} restarts first", node->name);
+      return Fail(Code::kNotReady, "waiting for the database replica on {} to restart first",
+                  node->name);
   }
   for (const SqlUrl::Host& host : config.sql.hosts) TRY(CountConnectedCopies(config, host.name));
   return {};
@@ -41,7 +42,7 @@ Result<std::size_t> CountConnectedCopies(const Config& config, const std::string
   };
   if (TRY(status("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'")).Text(1) != "ON") return std::size_t{1};
   if (TRY(status("SHOW GLOBAL STATUS LIKE 'wsrep_local_state_comment'")).Text(1) != "Synced")
-    return Fail(Code::kUnavailable, "the copy of the database at {} is not ready", ip);
+    return Fail(Code::kUnavailable, "the database replica at {} is not ready", ip);
   return static_cast<std::size_t>(
       TRY(status("SHOW GLOBAL STATUS LIKE 'wsrep_cluster_size'")).Integer(1));
 }
@@ -59,7 +60,7 @@ Result<void> FollowDatabaseIdentity(Config config, store::Store& store,
   TRY(CheckTurnToRestart(config, store, secrets.rotation));
   TRY(WriteWhole(kNextDatabaseIdentity, wanted, Readable::kByOwner, Durability::kOrdinary));
   TRY(RunChild({"systemctl", "--no-block", "try-restart", "sf-database"}, {}));
-  return Fail(Code::kNotReady, "the copy of the database on this host restarts");
+  return Fail(Code::kNotReady, "the database replica on this host is restarting");
 }
 
 }  // namespace sf

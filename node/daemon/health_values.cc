@@ -31,8 +31,8 @@ void AddStalledJobs(const std::vector<StalledJob>& jobs, health::Findings& findi
   for (const auto& [condition, list] : names) {
     const bool one = list.size() == 1;
     findings.push_back({condition,
-                        fmt::format("its {} {} {} no progress", one ? "job" : "jobs",
-                                    fmt::join(list, ", "), one ? "makes" : "make"),
+                        fmt::format("{} {} {} making no progress", one ? "job" : "jobs",
+                                    fmt::join(list, ", "), one ? "is" : "are"),
                         errors[condition]});
   }
 }
@@ -58,14 +58,14 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
   describe("behind", unready.behind);
   findings.push_back(
       {&health::kDatabaseCopyMissing,
-       fmt::format("{} of {} replicas of the database are ready{}", ready, database.host_count(),
+       fmt::format("{} of {} database replicas ready{}", ready, database.host_count(),
                    ready == 1 ? ", so new changes are on only one disk" : ""),
        fmt::to_string(fmt::join(details, "; "))});
 }
 
 void AddOwnReplicaFinding(health::Findings& findings) {
   if (const auto problem = ReadWhole(kReplicaProblem))
-    findings.push_back({&health::kReplicaDegraded, "its replica is degraded", *problem});
+    findings.push_back({&health::kReplicaDegraded, "database replica degraded", *problem});
 }
 
 void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings) {
@@ -75,9 +75,9 @@ void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings
   }
   if (!uses.empty())
     findings.push_back(
-        {&health::kRestartDue, "a restart is due", fmt::to_string(fmt::join(uses, ", "))});
+        {&health::kRestartDue, "restart required", fmt::to_string(fmt::join(uses, ", "))});
   if (!updates.reboot_reason.empty())
-    findings.push_back({&health::kRebootDue, "a reboot is due", updates.reboot_reason});
+    findings.push_back({&health::kRebootDue, "reboot required", updates.reboot_reason});
 }
 
 void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings) {
@@ -88,20 +88,20 @@ void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings
   if (const std::string why = networks.ipv6.problem(); !why.empty())
     findings.push_back({&health::kNoIpv6, why});
   if (const std::string why = networks.meshes.LanProblem(); !why.empty())
-    findings.push_back({&health::kLanBridgeMissing, "its guests are cut off from a LAN", why});
+    findings.push_back({&health::kLanBridgeMissing, "guests are cut off from a LAN", why});
   if (const std::string why = networks.lans.FilterProblem(); !why.empty())
-    findings.push_back({&health::kLanFiltered, "its firewall cuts guests off from a LAN", why});
+    findings.push_back({&health::kLanFiltered, "the firewall cuts guests off from a LAN", why});
 }
 
 void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
   if (const std::string why = guests.build_check.problem(); !why.empty())
-    findings.push_back({&health::kCannotBuild, "it cannot build instances", why});
+    findings.push_back({&health::kCannotBuild, "cannot build instances", why});
   if (const std::string why = compute::DescribeFullSystemDisks(); !why.empty())
     findings.push_back({&health::kSystemDiskFull, why});
   if (const auto stalls = guests.reconciler.Stalls(); !stalls.empty()) {
     const auto& [object, error] = *stalls.begin();
     findings.push_back({&health::kNoProgress,
-                        fmt::format("instances or images that make no progress: {}", stalls.size()),
+                        fmt::format("instances or images making no progress: {}", stalls.size()),
                         fmt::format("{}: {}", object, error)});
   }
 }
@@ -139,7 +139,8 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   if (const auto damaged = files.repair.failures(); !damaged.empty()) {
     values.findings.push_back(
         {&health::kFilesDamaged,
-         fmt::format("damaged files that it cannot repair: {}", damaged.size()), damaged.front()});
+         fmt::format("damaged files that cannot be repaired: {}", damaged.size()),
+         damaged.front()});
   }
   if (core.deserves_backup && health::LacksFirstBackup(core.rows.Last()->cluster))
     values.findings.push_back(

@@ -31,7 +31,8 @@ Result<void> Daemon::TakeSecrets() {
   const std::string& trusted = rows->cluster.database_authority;
   if (secrets.rotation != rows->cluster.rotation ||
       (!trusted.empty() && ReadWhole(DatabaseAuthorityPath(core_.config)) != trusted))
-    return Fail(Code::kNotReady, "the next heartbeat saves the certificates of the database");
+    return Fail(Code::kNotReady,
+                "waiting for the next heartbeat to save the database certificates");
   TRY(SaveDatabasePassword(core_.config, secrets.database_password));
   TakeTokenSecret(secrets.token_secret);
   TRY(TakeAuthority(secrets.authority));
@@ -62,7 +63,7 @@ Result<void> Daemon::TakeAuthority(const store::SharedSecret& authority) {
   if (core_.certificates->authorities()->find(store::CertificatesOf({authority.spare})) !=
       std::string::npos)
     return {};
-  return Fail(Code::kNotReady, "API_TLS_CA lacks the new authority: add the certificates in {}",
+  return Fail(Code::kNotReady, "API_TLS_CA is missing the new CA: add the certificates from {}",
               AuthorityPath(core_.config.storage_path).string());
 }
 

@@ -57,7 +57,7 @@ std::string RebootReason() {
   const std::time_t booted = std::time(nullptr) - system.uptime;
   for (const auto& file : ListFolder("/boot")) {
     if (file.filename().string().starts_with("vmlinuz-") && ChangeTimeOf(file) > booted)
-      return file.string() + " was installed after the boot";
+      return file.string() + " was installed after the last boot";
   }
   return "";
 }

@@ -67,8 +67,8 @@ Result<void> CheckStorage(const Config& config) {
   const auto row = store->nodes.Find(NodeId(config.node_name));
   if ((row && row->ip != config.node_ip) || !IsPortFree(config.node_ip, config.api_port)) return {};
   return Fail(Code::kNotReady,
-              "{} is missing, and this node has instances: mount its disk. If that is lost, create "
-              "the directory",
+              "{} is missing, but this node has instances: mount its disk. If the disk is lost, "
+              "create the directory",
               folder.string());
 }
 
@@ -84,8 +84,8 @@ Result<void> KeepNodeName(const Config& config) {
   const fs::directory_iterator instances(config.storage_path / "instances", none);
   if (!before.empty() && instances != fs::directory_iterator()) {
     return Fail(Code::kConflict,
-                "this node was {} and has instances, and its name is {} now: set NODE_NAME={}, or"
-                " delete the instances first",
+                "cannot rename this node from {} to {} while it has instances: set NODE_NAME={}, "
+                "or delete the instances first",
                 before, config.node_name, before);
   }
   const auto written =
@@ -130,7 +130,7 @@ Result<void> AwaitStorage(const Config& config) {
 Result<void> CheckReplicaDisk(const std::filesystem::path& directory, std::uint64_t needed_bytes) {
   if (::access(directory.c_str(), W_OK) != 0) return FailErrno("write to", directory);
   if (TRY(compute::ReadDiskSpace(directory)).free_bytes >= needed_bytes) return {};
-  return Fail(Code::kNoCapacity, "it needs {} MB of free space in {}", needed_bytes >> 20,
+  return Fail(Code::kNoCapacity, "the replica needs {} MB of free space in {}", needed_bytes >> 20,
               directory.string());
 }
 

@@ -19,7 +19,7 @@ Result<StorageLock> StorageLock::Take(const std::filesystem::path& storage) {
   StorageLock lock(descriptor);
   if (flock(descriptor, LOCK_EX | LOCK_NB) == 0) return lock;
   if (errno == EWOULDBLOCK) {
-    return Fail(Code::kConflict, "another sf-node uses {}: stop it, or set STORAGE_PATH",
+    return Fail(Code::kConflict, "another sf-node is using {}: stop it, or set STORAGE_PATH",
                 storage.string());
   }
   return Fail(Code::kInternal, "cannot lock {}: {}", path.string(), std::strerror(errno));

@@ -19,8 +19,8 @@ namespace {
 
 using Milliseconds = std::chrono::duration<double, std::milli>;
 
-constexpr const char* kNoNodeServes = "no node serves DHCP, NAT and floating addresses";
-constexpr const char* kNoDatabase = "the database does not answer";
+constexpr const char* kNoNodeServes = "no node provides DHCP, NAT and floating addresses";
+constexpr const char* kNoDatabase = "the database is unavailable";
 
 /// Returns nothing if the node gave no report, or its release has no figures.
 std::optional<NodeFigures> FiguresIn(const Result<HealthView>& report) {
@@ -69,13 +69,12 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
     const std::string& name = node.name.value;
     CorrectState(node, cluster.members);
     if (node.state == "missing") {
-      alerts.push_back(MakeAlert(kNodeSilent, "it is silent", name));
+      alerts.push_back(MakeAlert(kNodeSilent, "not responding", name));
     } else if (!report) {
-      alerts.push_back(MakeAlert(kNodeDown,
-                                 node.state == "created"
-                                     ? "its API does not answer: " + report.error().message
-                                     : "it is stopped",
-                                 name));
+      alerts.push_back(MakeAlert(
+          kNodeDown,
+          node.state == "created" ? "API not responding: " + report.error().message : "stopped",
+          name));
     } else {
       for (const auto& [condition, cause] : report->problems)
         AddReported(cluster, {condition, name, cause}, alerts);
@@ -92,8 +91,8 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   }
   if (serving.empty()) alerts.push_back(MakeAlert(kNoNetworkServices, kNoNodeServes));
   if (serving.size() > 1)
-    alerts.push_back(MakeAlert(kTwoNetworkServices,
-                               fmt::format("{} serve the networks", fmt::join(serving, " and "))));
+    alerts.push_back(MakeAlert(kTwoNetworkServices, fmt::format("{} each act as the network node",
+                                                                fmt::join(serving, " and "))));
   JudgeCapacity("CPUs", used.cpus, limit.cpus, alerts);
   JudgeCapacity("MB of memory", used.memory_mb, limit.memory_mb, alerts);
   JudgeCapacity("GB of disk", used.disk_gb, limit.disk_gb, alerts);
@@ -140,14 +139,15 @@ void JudgeObjects(const store::Picture& rows, const ClusterView& cluster,
     if (only && (is_deleted || IsUnderConstruction(instance->state)) &&
         !CanBuild(cluster, instance->node))
       alerts.push_back(MakeAlert(
-          kCannotBuild, fmt::format("node {} cannot work on it now", instance->node), name));
+          kCannotBuild, fmt::format("node {} cannot build or delete it right now", instance->node),
+          name));
     if (is_deleted && !instance->makes_no_progress()) continue;
     if (!instance->error_message.empty()) {
       alerts.push_back(MakeAlert(instance->makes_no_progress() ? kNoProgress : kInstancesInError,
                                  fmt::format("instance {}: {}", name, instance->error_message)));
     } else if (only && (host == nullptr || host->state >= gossip::MemberState::kUnreachable)) {
       alerts.push_back(
-          MakeAlert(kNodeSilent, fmt::format("node {} does not answer", instance->node), name));
+          MakeAlert(kNodeSilent, fmt::format("node {} is not responding", instance->node), name));
     }
   }
   for (const Group& group : rows.List(store::GroupFilter{.name_space = only})) {
@@ -167,7 +167,7 @@ void JudgeIpv6(const store::Picture& rows, const NodeId& holder, const Namespace
   for (const Network* const network : rows.List(store::NetworkFilter{.name_space = owner})) {
     if (network->netblock6 && network->provide_nat)
       alerts.push_back(
-          MakeAlert(condition, "the network node has no way out by IPv6", network->name));
+          MakeAlert(condition, "the network node has no outbound IPv6", network->name));
   }
 }
 
@@ -210,12 +210,11 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
     alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
   } else if (secrets_are_changing) {
     alerts.push_back(MakeAlert(kRotationUnfinished,
-                               "the secrets are being changed, and the old ones still work"));
+                               "secret rotation is unfinished, and the old secrets still work"));
   } else {
     for (const NodeId& node : NodesWithOldSecrets(cluster.rows))
       alerts.push_back(MakeAlert(kRotationUnfinished,
-                                 "the secrets have changed, but the old ones still work there",
-                                 node.value));
+                                 "still accepts the old secrets after a rotation", node.value));
   }
   return alerts;
 }

@@ -18,16 +18,16 @@ using Time = std::chrono::steady_clock::time_point;
 void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, Findings& found) {
   constexpr double kGib = 1 << 30;
   if (!is.database.up) {
-    found.push_back({&kDatabaseAway, "the database does not answer"});
+    found.push_back({&kDatabaseAway, "the database is unavailable"});
   } else if (!is.database.writable) {
-    found.push_back({&kDatabaseAway, "the database takes no changes"});
+    found.push_back({&kDatabaseAway, "the database is not accepting writes"});
   }
   if (is.networks.failed > 0) {
     found.push_back({&kNetworksNotServed,
                      fmt::format("networks without DHCP, DNS or NAT: {}", is.networks.failed)});
   }
   if (is.host.flows * 100 > is.host.most_flows * thresholds::kFullPercent)
-    found.push_back({&kFlowTableFull, fmt::format("it tracks {} of at most {} connections",
+    found.push_back({&kFlowTableFull, fmt::format("conntrack table nearly full ({} of {} entries)",
                                                   is.host.flows, is.host.most_flows)});
   if (is.blobs_lacking_copies > 0) {
     found.push_back(
@@ -44,7 +44,7 @@ void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, F
   if (free_bytes && *free_bytes < is.host.storage_reserve_bytes) {
     found.push_back(
         {&kDiskReserve,
-         fmt::format("{:.1f} GB of disk are free, less than DISK_RESERVE", *free_bytes / kGib)});
+         fmt::format("only {:.1f} GB of disk space free, below DISK_RESERVE", *free_bytes / kGib)});
   }
   if (is.lost_found_entries > 0) {
     found.push_back(
@@ -54,13 +54,13 @@ void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, F
       is.host.max_files - is.host.open_files < thresholds::kMinFreeDescriptors)
     found.push_back(
         {&kOutOfDescriptors,
-         fmt::format("its daemon is at its limit of {:.0f} open files", is.host.max_files)});
+         fmt::format("sf-node has reached its limit of {:.0f} open files", is.host.max_files)});
   if (is.host.emulated)
     found.push_back({&kGuestsEmulated, "KVM does not work, so guests are emulated"});
   if (is.certificate_expires) {
     const auto left = *is.certificate_expires - date;
     const std::string which =
-        is.expiring_certificate.empty() ? "its certificate" : is.expiring_certificate;
+        is.expiring_certificate.empty() ? "the node certificate" : is.expiring_certificate;
     if (left < 0s) {
       found.push_back({&kCertificateExpires, which + " has expired"});
     } else if (left < thresholds::kCertificateLeft) {
@@ -92,9 +92,9 @@ void JudgeTrends(const Values& is, Time now, const History& history, Findings& f
   // A node that has just started knows too little for these checks.
   if (const Values* const then = ValuesAt(history, now - 30s)) {
     if (!is.networks.capable)
-      found.push_back({&kCannotServeNetworks, "it cannot serve the networks"});
+      found.push_back({&kCannotServeNetworks, "cannot run the network services"});
     if (is.database.up && is.passes == then->passes)
-      found.push_back({&kNothingReconciled, "it neither makes nor removes instances"});
+      found.push_back({&kNothingReconciled, "not creating or deleting instances"});
     const auto round_trip = std::min(is.database.round_trip, then->database.round_trip);
     if (round_trip > thresholds::kLongestRoundTrip)
       found.push_back({&kDatabaseFar, fmt::format("a round trip to the database takes {:.0f} ms",
@@ -102,14 +102,14 @@ void JudgeTrends(const Values& is, Time now, const History& history, Findings& f
   }
   const Values* const earlier = ValuesAt(history, now - 2min);
   if (is.host.backup_missing && earlier != nullptr && earlier->host.backup_missing)
-    found.push_back({&kBackupMissing, "there is no backup of the database from today"});
+    found.push_back({&kBackupMissing, "the database has not been backed up today"});
   // A long window finds rare failures. The short one ends the problem soon after its cause.
   const Values recent = TotalsAt(history, now - thresholds::kRecentWindow);
   const auto restarts =
       TotalsAt(history, now - thresholds::kRestartWindow).networks.dnsmasq_restarts;
   if (Growth(restarts, is.networks.dnsmasq_restarts) > thresholds::kDnsmasqRestarts &&
       is.networks.dnsmasq_restarts > recent.networks.dnsmasq_restarts)
-    found.push_back({&kDnsmasqRestarts, "a dnsmasq keeps dying"});
+    found.push_back({&kDnsmasqRestarts, "dnsmasq keeps restarting"});
   const CallTotals calls = TotalsAt(history, now - thresholds::kCallWindow).calls;
   const auto is_often = [&](auto bad, auto all) {
     const auto exceeds_share = [&](const CallTotals& since) {
@@ -120,9 +120,9 @@ void JudgeTrends(const Values& is, Time now, const History& history, Findings& f
            exceeds_share(recent.calls);
   };
   if (is_often(&CallTotals::failed, &CallTotals::all))
-    found.push_back({&kApiErrors, "more than one call in twenty has failed in five minutes"});
+    found.push_back({&kApiErrors, "over 5% of API requests failed in the last five minutes"});
   if (is_often(&CallTotals::slow, &CallTotals::timed))
-    found.push_back({&kApiSlow, "more than one call in twenty takes over a second"});
+    found.push_back({&kApiSlow, "over 5% of API requests take longer than a second"});
 }
 
 void JudgeSlowness(const Values& is, Time now, const History& history, Findings& found) {
@@ -140,16 +140,15 @@ void JudgeSlowness(const Values& is, Time now, const History& history, Findings&
   // The load average needs minutes to fall, so the threads of this moment end the notice.
   if (is.host.runnable_threads > is.host.cpus &&
       lasts([](const auto& host) { return host.load > thresholds::kMaxLoadPerCpu * host.cpus; })) {
-    found.push_back({&kOverloaded, fmt::format("it is overloaded, with a load of {:.0f} on {} CPUs",
-                                               is.host.load, is.host.cpus)});
+    found.push_back({&kOverloaded, fmt::format("overloaded (load {:.0f} on {} CPUs)", is.host.load,
+                                               is.host.cpus)});
   } else if (wait_share > thresholds::kMaxCpuWaitShare) {
     found.push_back(
-        {&kOverloaded,
-         fmt::format("it is overloaded, and its daemon waits for a CPU {:.0f} % of the time",
-                     100 * wait_share)});
+        {&kOverloaded, fmt::format("overloaded (sf-node waits for a CPU {:.0f}% of the time)",
+                                   100 * wait_share)});
   }
   if (lasts([](const auto& host) { return host.write_latency > thresholds::kMaxWriteLatency; })) {
-    found.push_back({&kDiskSlow, fmt::format("a small write to its disk takes {:.1f} s",
+    found.push_back({&kDiskSlow, fmt::format("slow disk (a small write takes {:.1f} s)",
                                              is.host.write_latency.count())});
   }
 }

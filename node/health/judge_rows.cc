@@ -25,8 +25,7 @@ void JudgeBackups(const store::Picture& rows, Findings& findings) {
     if (schedule->has_damage)
       findings.push_back({&kBackupDamaged, "the daily backup has damaged files", place});
     if (schedule->is_nearly_full)
-      findings.push_back(
-          {&kBackupNearlyFull, "the disk of the daily backup is over 90 % full", place});
+      findings.push_back({&kBackupNearlyFull, "the daily backup's disk is over 90% full", place});
     const auto days = days_since(schedule->LastGoodTime());
     if (days < kLateDays) return;
     findings.push_back(
@@ -35,7 +34,7 @@ void JudgeBackups(const store::Picture& rows, Findings& findings) {
   } else if (const auto saved_at = ToNumber<std::int64_t>(rows.cluster.saved_at)) {
     if (const auto days = days_since(*saved_at); days >= kOldDays)
       findings.push_back(
-          {&kBackupOld, fmt::format("the last backup with all files is {} days old", days)});
+          {&kBackupOld, fmt::format("the last complete backup is {} days old", days)});
   }
 }
 
@@ -48,7 +47,8 @@ void JudgeIpv4OnlySite(const store::Picture& rows, Findings& findings) {
       names.push_back(fmt::format("{}/{}", network->name_space, network->name));
   }
   if (names.empty()) return;
-  const std::string cause = fmt::format("networks with IPv6, which no node has: {}", names.size());
+  const std::string cause =
+      fmt::format("networks that use IPv6 although no node has it: {}", names.size());
   names.resize(std::min(names.size(), kMaxNames));
   findings.push_back({&kIpv4Only, cause, fmt::to_string(fmt::join(names, ", "))});
 }

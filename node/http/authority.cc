@@ -93,7 +93,7 @@ CertifiedKey ToPem(X509* certificate, EVP_PKEY* key) {
 Result<Certificate> ReadCertificate(const std::string& text) {
   Certificate certificate(PEM_read_bio_X509(ToBio(text).get(), nullptr, nullptr, nullptr));
   if (certificate) return certificate;
-  return Fail(Code::kInvalid, "not a certificate in PEM: {}", TakeOpenSslError());
+  return Fail(Code::kInvalid, "not a PEM certificate: {}", TakeOpenSslError());
 }
 
 /// `usage`: as in OpenSSL's configuration files.
@@ -128,7 +128,7 @@ Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const std::
   const PrivateKey issuers_key(
       PEM_read_bio_PrivateKey(ToBio(authority.key).get(), nullptr, nullptr, nullptr));
   if (!issuers_key) {
-    return Fail(Code::kInvalid, "not a private key in PEM: {}", TakeOpenSslError());
+    return Fail(Code::kInvalid, "not a PEM private key: {}", TakeOpenSslError());
   }
   const PrivateKey key = MakeKey();
   const Certificate certificate = BeginCertificate(name, kCertificateLifetime, key.get());

@@ -10,14 +10,14 @@ BegunStream::BegunStream(BodyStream stream)
 
 BegunStream::~BegunStream() {
   (void)SendTo([](std::string_view) -> Result<void> {
-    return Fail(Code::kUnavailable, "the answer was not sent");
+    return Fail(Code::kUnavailable, "the response was not sent");
   });
 }
 
 Result<void> BegunStream::AwaitFirstPiece() { return first_piece_seen_.get(); }
 
 Result<void> BegunStream::SendTo(ByteSink sink) {
-  if (!thread_.joinable()) return Fail(Code::kInternal, "the body was sent already");
+  if (!thread_.joinable()) return Fail(Code::kInternal, "the body was already sent");
   sink_.set_value(std::move(sink));
   thread_.join();
   return outcome_;

@@ -110,7 +110,7 @@ Wait Connection::ReadBody() {
 
 Wait Connection::AwaitRest() {
   if (Clock::now() < until_) return {Wait::For::kInput, until_};
-  return Refuse({Code::kTimeout, "the request did not come whole in time"}, 413);
+  return Refuse({Code::kTimeout, "timed out waiting for the rest of the request"}, 413);
 }
 
 // The body may not be read completely, so the connection is closed after the answer.

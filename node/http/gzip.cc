@@ -30,7 +30,7 @@ Result<std::string> Gzip(std::string_view bytes) {
   z_stream stream = {};
   const int begun = deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindowBits,
                                  kDefaultMemoryLevel, Z_DEFAULT_STRATEGY);
-  if (begun != Z_OK) return Fail(Code::kInternal, "zlib cannot start: {}", zError(begun));
+  if (begun != Z_OK) return Fail(Code::kInternal, "cannot initialize zlib: {}", zError(begun));
   std::string packed(deflateBound(&stream, bytes.size()), '\0');
   stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
   stream.avail_in = static_cast<uInt>(bytes.size());

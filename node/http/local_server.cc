@@ -132,15 +132,17 @@ class LocalServer::Implementation {
   Result<Response> Handle(const httplib::Request& in, const httplib::ContentReader* reader,
                           Request& request) const {
     if (EqualIgnoringCase(request.Header("Upgrade"), "websocket")) {
-      return Fail(Code::kInvalid, "the local socket has no streams: open them on the API's port");
+      return Fail(Code::kInvalid, "the local socket does not support streams: use the API port");
     }
     if (!AnnouncesBody(in)) return Respond(request, handler_);
     if (reader == nullptr) {
-      return Fail(Code::kInvalid, "the local socket reads no body of a {}: use the query",
+      return Fail(Code::kInvalid,
+                  "the local socket does not accept a body with {}: use query parameters",
                   in.method);
     }
     if (in.is_multipart_form_data()) {
-      return Fail(Code::kInvalid, "the local socket reads no multipart body: send JSON or bytes");
+      return Fail(Code::kInvalid,
+                  "the local socket does not accept multipart bodies: send JSON or raw bytes");
     }
     if (options_.streams_body(request)) return HandleUpload(*reader, request);
     TRY(ReadBody(*reader, [&](std::string_view piece) -> Result<void> {
@@ -207,7 +209,7 @@ class LocalServer::Implementation {
     return stream.SendTo([&](std::string_view piece) -> Result<void> {
       if (stopping_) return Fail(Code::kUnavailable, "this node is stopping");
       if (client.write(piece.data(), piece.size())) return {};
-      return Fail(Code::kUnavailable, "the client does not read the answer");
+      return Fail(Code::kUnavailable, "the client is not reading the response");
     });
   }
 

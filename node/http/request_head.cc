@@ -21,12 +21,14 @@ bool IsTokenChar(char c) {
 /// Removes the first line from `text`, and returns it without CRLF.
 Result<std::string_view> TakeLine(std::string_view& text) {
   const std::size_t end = text.find("\r\n");
-  if (end == std::string_view::npos) return Fail(Code::kInvalid, "the request head is cut off");
+  if (end == std::string_view::npos)
+    return Fail(Code::kInvalid, "the request headers are incomplete");
   const std::string_view line = text.substr(0, end);
   // A bare CR or LF is a control character as well, so a line can only be read in one way.
   const bool clean =
       std::none_of(line.begin(), line.end(), [](char c) { return IsControl(c) && c != '\t'; });
-  if (!clean) return Fail(Code::kInvalid, "the request head holds a control character");
+  if (!clean)
+    return Fail(Code::kInvalid, "the request line or a header contains a control character");
   text.remove_prefix(end + 2);
   return line;
 }
@@ -45,10 +47,10 @@ Result<bool> ParseRequestLine(std::string_view line, RequestHead& head) {
   const std::string_view version = line.substr(last + 1);
   if (std::find(kMethods.begin(), kMethods.end(), head.method) == kMethods.end() ||
       head.target.find(' ') != std::string::npos) {
-    return Fail(Code::kInvalid, "the request line has an unknown method or a blank in its path");
+    return Fail(Code::kInvalid, "the request line has an unknown method or a space in its path");
   }
   if (version != "HTTP/1.1" && version != "HTTP/1.0") {
-    return Fail(Code::kInvalid, "the request is neither HTTP/1.1 nor HTTP/1.0");
+    return Fail(Code::kInvalid, "unsupported HTTP version: expected HTTP/1.1 or HTTP/1.0");
   }
   return version == "HTTP/1.0";
 }
@@ -81,16 +83,16 @@ bool ListsToken(std::string_view list, std::string_view token) {
 /// Stores in `head` what this header says about the body and the connection.
 Result<void> Apply(std::string_view name, std::string_view value, RequestHead& head) {
   if (EqualIgnoringCase(name, "Content-Length")) {
-    if (head.content_length) return Fail(Code::kInvalid, "Content-Length is given twice");
+    if (head.content_length) return Fail(Code::kInvalid, "duplicate Content-Length header");
     head.content_length = TRY(ParseLength(value));
   } else if (EqualIgnoringCase(name, "Transfer-Encoding")) {
     if (head.chunked || !EqualIgnoringCase(value, "chunked")) {
-      return Fail(Code::kInvalid, "the only Transfer-Encoding understood is one 'chunked'");
+      return Fail(Code::kInvalid, "unsupported Transfer-Encoding: expected a single 'chunked'");
     }
     head.chunked = true;
   } else if (EqualIgnoringCase(name, "Expect")) {
     if (!EqualIgnoringCase(value, "100-continue")) {
-      return Fail(Code::kInvalid, "the only Expect understood is '100-continue'");
+      return Fail(Code::kInvalid, "unsupported Expect header: expected '100-continue'");
     }
     head.expects_continue = true;
   } else if (EqualIgnoringCase(name, "Connection") && ListsToken(value, "close")) {
@@ -116,7 +118,8 @@ Result<RequestHead> ParseRequestHead(std::string_view text, std::size_t header_l
     head.headers.push_back(std::move(header));
   }
   if (head.chunked && (head.content_length || http_1_0)) {
-    return Fail(Code::kInvalid, "Transfer-Encoding beside Content-Length, or in HTTP/1.0");
+    return Fail(Code::kInvalid,
+                "Transfer-Encoding is not allowed with Content-Length or in HTTP/1.0");
   }
   return head;
 }

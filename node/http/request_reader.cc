@@ -18,7 +18,7 @@ constexpr std::size_t kPieceLimit = 256 * 1024;  // for a streamed body
 Result<std::size_t> ParseChunkSize(std::string_view line) {
   const std::string_view digits = line.substr(0, line.find(';'));
   const auto size = ToNumber<std::size_t>(digits, 16);
-  if (!size) return Fail(Code::kInvalid, "a chunk has no valid size");
+  if (!size) return Fail(Code::kInvalid, "invalid chunk size");
   return *size;
 }
 
@@ -74,7 +74,7 @@ Result<bool> RequestReader::ReadLine(const std::string& line) {
     allowed_ -= left_;
     part_ = left_ > 0 ? Part::kBytes : Part::kTrailers;
   } else if (part_ == Part::kChunkEnd) {
-    if (!line.empty()) return Fail(Code::kInvalid, "a chunk is longer than it says");
+    if (!line.empty()) return Fail(Code::kInvalid, "a chunk is longer than its declared size");
     part_ = Part::kChunkSize;
   } else if (line.empty()) {
     part_ = Part::kEnd;
@@ -112,7 +112,8 @@ Result<std::optional<std::string>> RequestReader::TakeThrough(std::string_view e
   for (;;) {
     const std::size_t found = buffer_.find(end, searched_);
     const std::size_t length = found == std::string::npos ? buffer_.size() : found + end.size();
-    if (length > limit) return Fail(Code::kTooLarge, "more than {} bytes before the end", limit);
+    if (length > limit)
+      return Fail(Code::kTooLarge, "the request headers or a chunk line exceed {} bytes", limit);
     if (found != std::string::npos) return std::optional(Take(length));
     searched_ = buffer_.size() - std::min(buffer_.size(), end.size() - 1);
     if (!TRY(socket_.Read(buffer_))) return std::optional<std::string>();

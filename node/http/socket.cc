@@ -79,7 +79,7 @@ Result<bool> Socket::Greet(const TlsServer& tls, Deadline deadline) {
     char first = 0;
     done = Receive(descriptor_, &first, sizeof first, MSG_PEEK);
     if (done.state == State::kDone && first != kTlsHandshake) {
-      return Fail(Code::kInvalid, "this port speaks HTTPS only: ask for https://, not http://");
+      return Fail(Code::kInvalid, "this port only accepts HTTPS: use https://, not http://");
     }
     if (done.state == State::kDone) tls_ = tls.Accept(descriptor_);
   }
@@ -158,7 +158,7 @@ Result<void> Socket::Wait(const Progress& progress, const char* operation, Deadl
   pollfd entry{.fd = descriptor_, .events = events, .revents = 0};
   // Checked before each wait, so that a peer that is never silent for long is cut off as well.
   const int ready = left.count() <= 0 ? 0 : ::poll(&entry, 1, static_cast<int>(left.count()));
-  if (ready == 0) return Fail(Code::kTimeout, "the peer was silent for too long");
+  if (ready == 0) return Fail(Code::kTimeout, "timed out waiting for the peer");
   return {};  // The next call on the socket reports an error or hang-up.
 }
 
@@ -168,7 +168,7 @@ Result<FileDescriptor> ListenOn(const std::string& address, int port) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (::getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) {
-    return Fail(Code::kInvalid, "cannot listen on '{}' port {}: not a numeric address and a port",
+    return Fail(Code::kInvalid, "cannot listen on '{}' port {}: invalid IP address or port",
                 address, port);
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);

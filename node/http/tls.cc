@@ -34,9 +34,10 @@ Result<std::vector<Certificate>> ReadCertificates(const Pem& pem) {
   }
   const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   const std::string cause = TakeOpenSslError();
-  if (!at_end) return Fail(Code::kInvalid, "{} holds a broken certificate: {}", pem.name, cause);
+  if (!at_end)
+    return Fail(Code::kInvalid, "{} contains an invalid certificate: {}", pem.name, cause);
   if (certificates.empty()) {
-    return Fail(Code::kInvalid, "{} holds no certificate in PEM", pem.name);
+    return Fail(Code::kInvalid, "{} contains no PEM certificate", pem.name);
   }
   return certificates;
 }
@@ -44,7 +45,7 @@ Result<std::vector<Certificate>> ReadCertificates(const Pem& pem) {
 Result<PrivateKey> ReadKey(const Pem& pem) {
   PrivateKey key(PEM_read_bio_PrivateKey(ToBio(pem.text).get(), nullptr, NoPassPhrase, nullptr));
   if (key) return key;
-  return Fail(Code::kInvalid, "{} holds no private key in PEM without a pass phrase: {}", pem.name,
+  return Fail(Code::kInvalid, "{} contains no unencrypted PEM private key: {}", pem.name,
               TakeOpenSslError());
 }
 
@@ -207,12 +208,12 @@ Result<TlsServer::Context> TlsServer::Make(const Pem& chain, const Pem& key) {
     usable = usable && SSL_CTX_add1_chain_cert(context, certificates[i].get()) == 1;
   }
   if (!usable) {
-    return Fail(Code::kInvalid, "{} holds a certificate that is not fit for use: {}", chain.name,
+    return Fail(Code::kInvalid, "{} contains an unusable certificate: {}", chain.name,
                 TakeOpenSslError());
   }
   if (SSL_CTX_use_PrivateKey(context, private_key.get()) != 1 ||
       SSL_CTX_check_private_key(context) != 1) {
-    return Fail(Code::kInvalid, "the key in {} is not that of the certificate in {}: {}", key.name,
+    return Fail(Code::kInvalid, "the key in {} does not match the certificate in {}: {}", key.name,
                 chain.name, TakeOpenSslError());
   }
   made.expires = ExpiryOf(certificates.front().get());

@@ -22,7 +22,7 @@ bool Skip(std::string_view& text, std::string_view letters) {
 
 Result<AgentOperationState> ParseAgentOperationState(std::string_view text) {
   if (const auto state = FromName<AgentOperationState>(text)) return *state;
-  return Fail(Code::kInternal, "no such state of an agent operation: {}", text);
+  return Fail(Code::kInternal, "unknown agent operation state: {}", text);
 }
 
 json PutBlobCommand(const BlobId& blob, const std::string& path) {

@@ -26,7 +26,7 @@ inline std::string OutOfReach(const std::vector<BlobLocation>& locations) {
   for (const BlobLocation& location : locations) {
     nodes += (nodes.empty() ? "" : ", ") + location.node.value;
   }
-  return nodes.empty() ? "no node" : nodes + ", and none answers";
+  return nodes.empty() ? "no node" : nodes + " (unavailable)";
 }
 
 /// A blob with everything that refers to it.

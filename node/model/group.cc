@@ -61,8 +61,8 @@ std::string WhyNotServing(const Group& group, const Instance& member) {
   }
   if (member.power_state != "on") return fmt::format("{} is {}", name, member.power_state);
   if (const auto port = ReadyPort(group.ready))
-    return fmt::format("{} does not accept connections on port {}", name, *port);
-  return name + (group.ready == "agent" ? " has no agent that answers" : " has just started");
+    return fmt::format("{} is not accepting connections on port {}", name, *port);
+  return name + (group.ready == "agent" ? ": agent is not responding" : " has just started");
 }
 
 }  // namespace sf

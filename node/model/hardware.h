@@ -20,7 +20,7 @@ struct Hardware {
   Architecture architecture = Architecture::kAmd64;  ///< Its guests have this one.
   std::vector<PciDevice> devices = {};
   /// It is empty if the node can run Windows.
-  std::string windows_problem = "it has an older release";
+  std::string windows_problem = "it runs an older release";
   /// The node offers this percentage of the memory that it has.
   std::int64_t memory_percent = 100;
   std::int64_t cpus = 0;  ///< These are the host's, without overcommit. 0: unknown.

@@ -25,18 +25,21 @@ Result<AddressRange> AddressRange::Parse(std::string_view text) {
   const auto first = IpAddress::Parse(Trimmed(text.substr(0, dash)));
   const auto last = IpAddress::Parse(Trimmed(text.substr(dash + 1)));
   if (dash == std::string_view::npos || !first || !last || *last < *first)
-    return Fail(Code::kInvalid, "{:.40} is not a range like 192.168.1.200-192.168.1.239", text);
+    return Fail(Code::kInvalid,
+                "invalid range '{:.40}': expected FIRST-LAST, like 192.168.1.200-192.168.1.239",
+                text);
   return AddressRange{*first, *last};
 }
 
 Result<void> CheckBridgeName(const std::string& name) {
   const auto is_valid = [](char c) { return c > ' ' && c <= '~' && c != '/' && c != ':'; };
   if (name.empty() || name.size() > kMaxLinkName || !std::ranges::all_of(name, is_valid))
-    return Fail(Code::kInvalid, "{:.40} is not the name of a link, like br0", name);
+    return Fail(Code::kInvalid, "invalid bridge name '{:.40}': expected an interface name like br0",
+                name);
   if (name.starts_with("br-vxlan-"))
-    return Fail(Code::kInvalid, "{} belongs to a mesh: name a bridge that you made", name);
+    return Fail(Code::kInvalid, "{} belongs to a mesh: specify a bridge that you created", name);
   if (IsDockerBridge(name))
-    return Fail(Code::kInvalid, "{} belongs to Docker: name a bridge that you made", name);
+    return Fail(Code::kInvalid, "{} belongs to Docker: specify a bridge that you created", name);
   return {};
 }
 

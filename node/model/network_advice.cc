@@ -25,7 +25,7 @@ std::string WarningAboutLanDhcp(const Instance& instance, const Interface& inter
   if (!network.lan || network.any_address || interface.ipv4.empty()) return "";
   if (instance.spec.has_config_drive() && !HasCd(instance)) return "";
   return fmt::format(
-      "{0} is cut off from the LAN if it leases another address than {1}: use a network with "
+      "{0} will be cut off from the LAN if it leases an address other than {1}: use a network with "
       "--any-address, or reserve {1} for {2} in the LAN's DHCP server; sf ssh needs that "
       "reservation in either case",
       instance.spec.name, interface.ipv4, interface.mac);
@@ -37,7 +37,7 @@ std::string WarningAboutLanDhcp(const Instance& instance, const Interface& inter
 std::string HowToRenewNetworkSettings(const InstanceSpec& spec) {
   if (!spec.has_config_drive()) return "change the network settings in the guest";
   return fmt::format(
-      "if it is on and has cloud-init, run: sf instance execute {0} 'rm -f "
+      "if it is running and has cloud-init, run: sf instance execute {0} 'rm -f "
       "/var/lib/cloud/instance/obj.pkl /var/lib/cloud/data/instance-id' && sf instance stop {0} && "
       "sf instance poweron {0}",
       ReferenceTo(spec.name_space.value, spec.name));

@@ -37,7 +37,7 @@ tl::unexpected<Error> UnknownArgument(const std::string& argument) {
     return Fail(Code::kInvalid, "unknown command {}; see sf-node --help", Quotable(argument));
   }
   const std::string name = OptionNameOf(argument.substr(2));
-  return Fail(Code::kInvalid, "{} is not an option; {}", Quotable(argument),
+  return Fail(Code::kInvalid, "unknown option {}; {}", Quotable(argument),
               NearestOption(name, FlagOf));
 }
 
@@ -101,7 +101,7 @@ void AddSetupCommands(CLI::App& app, CommandLine& line) {
       "written to the configuration file. It is safe to repeat.");
   setup
       ->add_option("--from", line.backup_folder,
-                   "recover the cluster of this backup, after all its machines were lost")
+                   "recover the cluster from this backup, after all its machines were lost")
       ->type_name("DIR")
       ->check(CLI::ExistingPath);
   setup->add_flag("--yes", line.yes, kYesHelp);
@@ -110,16 +110,16 @@ void AddSetupCommands(CLI::App& app, CommandLine& line) {
   setup
       ->add_option_function<std::string>(
           "--publish", [&line](const std::string& ports) { line.public_ports = ports; },
-          "ports that guests may get on the nodes' own addresses, such as 80,443,20000-29999, or "
+          "ports that can be published on the nodes' own addresses, such as 80,443,20000-29999, or "
           "none; replaces the previous list")
       ->type_name("PORTS");
   auto* const join = app.add_subcommand("join", "Add this host to a cluster.");
-  join->add_flag("--yes", line.yes, "has no effect, because join asks nothing");
+  join->add_flag("--yes", line.yes, "has no effect, because join never prompts");
   join->add_option("TOKEN", line.join_token,
-                   "as sf-node setup prints it (default: read it from standard input)");
+                   "the token printed by sf-node setup (default: read it from standard input)");
   join->add_flag("--open-ports", line.open_ports, kOpenPorts);
   join->add_flag("--no-database", line.no_database,
-                 "make no database replica here, even if there are fewer than three");
+                 "do not create a database replica here, even if there are fewer than three");
 }
 
 /// For a database that `setup` made.
@@ -129,7 +129,8 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
                                             "first three machines of a cluster have one.");
   database->require_subcommand(0, 1);
   database->add_subcommand(
-      "add", "Make a replica on this host, as a new one or in place of one that is down.");
+      "add",
+      "Create a replica on this host, either an additional one or to replace one that is down.");
   database
       ->add_subcommand("recover",
                        "Continue with this host's replica alone, if the others will not return.")
@@ -137,7 +138,7 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
       ->add_flag("--yes", line.yes, kYesHelp);
   database->add_subcommand("move",
                            "Move the database from the server in SQL_URL to this host, where it "
-                           "can be replicated. Running nodes follow it.");
+                           "can be replicated. Running nodes switch over.");
   database->add_subcommand(
       "close",
       "Admit only nodes to the database, and only with TLS. That is the default in a new cluster.");
@@ -145,13 +146,13 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
       ->add_option("NETBLOCK", line.netblock, "an address or a subnet")
       ->required();
   database->add_subcommand("deny", "Undo database admit.")
-      ->add_option("NETBLOCK", line.netblock, "as it was admitted")
+      ->add_option("NETBLOCK", line.netblock, "as passed to database admit")
       ->required();
 }
 
 void AddBackupCommands(CLI::App& app, CommandLine& line) {
   auto* const backup = app.add_subcommand(
-      "backup", "Back up the cluster, without the disks of instances. A backup contains secrets.");
+      "backup", "Back up the cluster, excluding instance disks. A backup contains secrets.");
   constexpr int kMaxKeepDays = 36500;
   auto* const folder =
       backup
@@ -163,7 +164,7 @@ void AddBackupCommands(CLI::App& app, CommandLine& line) {
                                       "save only the database, to this file; - is standard output")
                          ->excludes(folder);
   auto* const prune =
-      backup->add_flag("--prune", line.prune, "with --to: then delete the earlier backups")
+      backup->add_flag("--prune", line.prune, "with --to: delete earlier backups afterwards")
           ->needs(folder);
   backup
       ->add_flag("--verify", line.verify,
@@ -246,7 +247,7 @@ void AddSecurityCommands(CLI::App& app, CommandLine& line) {
 }
 
 void AddLostFoundCommands(CLI::App& app, CommandLine& line) {
-  constexpr const char* kIdHelp = "as sf-node lost-found lists it";
+  constexpr const char* kIdHelp = "as listed by sf-node lost-found";
   auto* const list = app.add_subcommand(
       "lost-found", "List the disks, uploads and snapshots that this node has set aside.");
   list->require_subcommand(0, 1);
@@ -278,8 +279,8 @@ void AddInternalCommands(CLI::App& app) {
 void AddCommands(CLI::App& app, CommandLine& line) {
   AddSetupCommands(app, line);
   app.add_subcommand("run", "Run the node until SIGTERM.");
-  app.add_subcommand("check",
-                     "Check whether this host has all that a node needs, and print what to do.");
+  app.add_subcommand(
+      "check", "Check whether this host meets the requirements for a node, and suggest fixes.");
   app.add_subcommand("config",
                      "Print all options, with their values and where each value comes from.")
       ->add_flag("--defaults", line.defaults, "print a configuration file with the default values");
@@ -300,7 +301,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
   CLI::Option* const all =
       clear->add_flag("--all", line.all,
                       "also stop the node, and undo setup and join: delete secrets, certificates, "
-                      "and the database that setup made");
+                      "and the database that setup created");
   clear
       ->add_flag("--force", line.force,
                  "with --all: leave even if this node has the last replica of a file")
@@ -313,8 +314,8 @@ Result<void> CheckSecrets(const Settings& settings) {
   for (const auto& [name, setting] : settings) {
     if (!FindOption(name)->is_secret || setting.text.starts_with('/')) continue;
     return Fail(Code::kInvalid,
-                "{}: others can see it here: name a file that has it, or give it as {}{} or in the"
-                " configuration file",
+                "{}: other users can see secrets on the command line: pass the path of a file that "
+                "contains it, or set it in {}{} or the configuration file",
                 setting.origin, kVariablePrefix, name);
   }
   return {};
@@ -355,7 +356,7 @@ Result<CommandLine> ReadCommandLine(const std::vector<std::string>& arguments) {
     return UnknownArgument(unknown.front());
   }
   const auto given = app.get_subcommands();
-  if (given.empty()) return Fail(Code::kInvalid, "no command is given; see sf-node --help");
+  if (given.empty()) return Fail(Code::kInvalid, "missing command; see sf-node --help");
   TRY(CheckSecrets(line.settings));
   const auto within = given.front()->get_subcommands();
   line.command = kCommands.at((within.empty() ? given : within).front()->get_name());

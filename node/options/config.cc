@@ -37,16 +37,16 @@ Result<void> ReadLine(std::string_view line, const std::string& origin, Settings
   const std::string_view typed = Trimmed(line.substr(0, equals));
   const std::string name = OptionNameOf(typed);
   if (equals == std::string_view::npos) {
-    return Fail(Code::kInvalid, "{}: the line is not of the form NAME=value", origin);
+    return Fail(Code::kInvalid, "{}: invalid line: expected NAME=value", origin);
   }
   if (FindOption(name) == nullptr) {
-    return Fail(Code::kInvalid, "{}: {} is not an option; {}", origin, Quotable(typed),
+    return Fail(Code::kInvalid, "{}: unknown option {}; {}", origin, Quotable(typed),
                 NearestOption(name, [](auto near) { return std::string(near); }));
   }
   const auto value = OptionValueOf(line.substr(equals + 1));
   if (!value) return Fail(Code::kInvalid, "{}: write the value of {} without quotes", origin, name);
   if (const auto [at, added] = settings.try_emplace(name, Setting{*value, origin}); !added) {
-    return Fail(Code::kInvalid, "{}: {} was given before, at {}; keep one of them", origin, name,
+    return Fail(Code::kInvalid, "{}: {} is already set at {}; remove one of them", origin, name,
                 at->second.origin);
   }
   return {};
@@ -78,7 +78,7 @@ Result<Settings> ReadVariables(const Environment& environment) {
     } else if (std::find(kOtherVariables.begin(), kOtherVariables.end(), name) ==
                kOtherVariables.end()) {
       const auto spell = [](auto near) { return fmt::format("{}{}", kVariablePrefix, near); };
-      return Fail(Code::kInvalid, "the environment's {} is not an option; {}", variable,
+      return Fail(Code::kInvalid, "unknown environment variable {}; {}", variable,
                   NearestOption(name, spell));
     }
   }
@@ -93,7 +93,8 @@ Result<void> Apply(const ConfigOption& option, const HostFacts& host, Settings& 
     auto value = option.find == nullptr ? Result<std::string>(std::string(option.default_text))
                                         : option.find(host, config);
     if (!value) {
-      return Fail(value.error().code, "{} is not set: {}. Give it as {}, {}{} or in the file", name,
+      return Fail(value.error().code,
+                  "{} is not set: {}. Set it with {}, {}{} or in the configuration file", name,
                   value.error().message, FlagOf(name), kVariablePrefix, name);
     }
     settings[name] = {*std::move(value), "default"};
@@ -142,15 +143,15 @@ Result<void> CheckTogether(const Config& config) {
   }
   const auto& ports = config.console_ports;
   if (config.api_port >= ports.first && config.api_port <= ports.last) {
-    return Fail(Code::kInvalid, "API_PORT {} lies in CONSOLE_PORTS {}-{}: move one of them",
+    return Fail(Code::kInvalid, "API_PORT {} is within CONSOLE_PORTS {}-{}: change one of them",
                 config.api_port, ports.first, ports.last);
   }
   if (config.api_port == config.gossip_port) {
-    return Fail(Code::kInvalid, "API_PORT and GOSSIP_PORT are both {}: move one of them",
+    return Fail(Code::kInvalid, "API_PORT and GOSSIP_PORT are both {}: change one of them",
                 config.api_port);
   }
   if (config.gossip_port >= ports.first && config.gossip_port <= ports.last) {
-    return Fail(Code::kInvalid, "GOSSIP_PORT {} lies in CONSOLE_PORTS {}-{}: move one of them",
+    return Fail(Code::kInvalid, "GOSSIP_PORT {} is within CONSOLE_PORTS {}-{}: change one of them",
                 config.gossip_port, ports.first, ports.last);
   }
   if (config.api_tls_cert.empty() != config.api_tls_key.empty()) {
@@ -184,7 +185,7 @@ Result<std::optional<std::string>> ReadSystemKey(const std::string& file,
   const bool in_environment = variable != environment.end();
   if (file.empty() && !in_environment) return std::nullopt;
   if (!file.empty() && in_environment) {
-    return Fail(Code::kInvalid, "--key-file and {} both give a key: keep one of them",
+    return Fail(Code::kInvalid, "--key-file and {} both specify a key: use only one of them",
                 kSystemKeyVariable);
   }
   std::string key = in_environment ? variable->second : "";

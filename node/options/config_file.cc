@@ -70,9 +70,10 @@ Result<bool> WriteOptions(const std::filesystem::path& path, const OptionTexts& 
 
 std::string DefaultFile() {
   std::string text =
-      "# Options of sf-node. A flag or a variable SHAKENFIST_... wins over a line here. What is\n"
-      "# commented out shows the default, in words where it depends on the host. Only SQL_URL has\n"
-      "# none. `sf-node config` prints what is in force. Sizes may have a unit of their own: 2G.\n";
+      "# Options of sf-node. Flags and SHAKENFIST_... variables override this file. Commented-out\n"
+      "# lines show the defaults, in words if they depend on the host. Only SQL_URL has no "
+      "default.\n"
+      "# `sf-node config` prints the effective values. Sizes accept a unit, such as 2G.\n";
   for (const ConfigGroup& group : ConfigGroups()) {
     text += fmt::format("\n# ---- {} ----\n", group.title);
     for (const ConfigOption& option : group.options) {

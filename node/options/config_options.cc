@@ -20,14 +20,16 @@ constexpr std::uint64_t kMebibyte = 1 << 20;
 
 Result<void> SetGuestArchitecture(Config& config, const std::string& text) {
   const auto architecture = text.empty() ? kHostArchitecture : ReadArchitecture(Lowered(text));
-  if (!architecture) return Fail(Code::kInvalid, "'{}' is neither amd64 nor arm64", text);
+  if (!architecture)
+    return Fail(Code::kInvalid, "'{}' is not a supported architecture: expected amd64 or arm64",
+                text);
   config.guest_architecture = *architecture;
   return {};
 }
 
 Result<void> SetLogFormat(Config& config, const std::string& text) {
   const auto is_json = ToFlag(text);
-  if (!is_json) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
+  if (!is_json) return Fail(Code::kInvalid, "'{}' is not a boolean: expected true or false", text);
   config.log_format = *is_json ? log::Format::kJson : log::Format::kText;
   return {};
 }
@@ -59,7 +61,7 @@ Result<void> SetSqlUrl(Config& config, const std::string& text) {
 
 Result<void> SetApiAddress(Config& config, const std::string& text) {
   config.api_addresses = Split(text);
-  if (config.api_addresses.empty()) return Fail(Code::kInvalid, "it names no address");
+  if (config.api_addresses.empty()) return Fail(Code::kInvalid, "expected at least one address");
   for (const std::string& address : config.api_addresses) TRY(IsAddress(address));
   return {};
 }
@@ -99,7 +101,7 @@ Result<void> SetPublishAddress(Config& config, const std::string& text) {
   if (text.empty()) return {};
   const IpAddress address = TRY(IpAddress::Parse(text));
   if (text == config.node_ip || config.floating_network.Contains(address)) {
-    return Fail(Code::kInvalid, "{} must be free, and is {}", text,
+    return Fail(Code::kInvalid, "{} must be an unused address, but is {}", text,
                 text == config.node_ip ? "this node's own" : "in FLOATING_NETWORK");
   }
   config.publish_address = address;
@@ -111,7 +113,7 @@ Result<void> SetConsolePorts(Config& config, const std::string& text) {
   const auto first = ParseNumber<int>(text.substr(0, dash), 1024, 65535);
   const auto last = ParseNumber<int>(text.substr(std::min(dash + 1, text.size())), 1024, 65535);
   if (!first || !last || *first >= *last) {
-    return Fail(Code::kInvalid, "'{}' is not a range of ports from 1024 to 65535, as 30000-39999",
+    return Fail(Code::kInvalid, "'{}' is not a port range within 1024-65535, such as 30000-39999",
                 text);
   }
   config.console_ports = {*first, *last};
@@ -162,14 +164,14 @@ std::vector<ConfigOption> NodeOptions() {
       {"NODE_IP", "ADDRESS", "The address at which the other nodes reach this one.",
        "the source of the default route, or the only address", Text(&Config::node_ip, IsIpv4),
        HostAddress},
-      {"NODE_MESH_NIC", "NIC", "The interface that joins the nodes.", "the one with NODE_IP",
+      {"NODE_MESH_NIC", "NIC", "The interface that connects the nodes.", "the one with NODE_IP",
        Text(&Config::node_mesh_nic, IsInterfaceOrEmpty), MeshNic},
       {"ZONE", "NAME", "The name of the cluster. API tokens carry it as their issuer.", "default",
        Text(&Config::zone, IsName)},
       {"STORAGE_PATH", "DIR", "Directory for images, instances and other data of this node.",
        std::string(kDefaultStoragePath), Text(&Config::storage_path, IsAbsolutePath)},
       {"TEMPLATE_PATH", "DIR",
-       "Directory with your copies of the built-in templates, which replace these. Empty: none.",
+       "Directory with your copies of the built-in templates, which override them. Empty: none.",
        "", Text(&Config::template_path, IsAbsolutePathOrEmpty)},
       {"LOG_LEVEL", "LEVEL", "The lowest level that is logged: debug, info, warn or error.", "info",
        Choice<log::Level>(&Config::log_level, {{"debug", log::Level::kDebug},
@@ -187,11 +189,10 @@ std::vector<ConfigOption> DatabaseOptions() {
        "The database: mysql://user:password@host[:port][,host[:port]...]/database.\nThe hosts are "
        "tried in order. Write '/', '@' and '%' in a password as %2F, %40 and %25.\nOr the path of "
        "a file that contains the URL; only its owner may have access to it.",
-       "none; it has to be given", SetSqlUrl, NoSqlUrl, ShowSqlUrl,
+       "none (required)", SetSqlUrl, NoSqlUrl, ShowSqlUrl,
        /*is_secret=*/true},
       {"SQL_TLS_CA", "FILE",
-       "For a database server of your own: the CA of its certificate, as PEM. The "
-       "certificate\n"
+       "For an external database server: the CA of its certificate, as PEM. The certificate\n"
        "must name the host in SQL_URL. Empty: the connection is not encrypted.",
        "", Text(&Config::sql_tls_ca, IsAbsolutePathOrEmpty)},
       {"DATABASE_CONNECTIONS", "COUNT", "Maximum number of connections to the database.", "8",
@@ -222,13 +223,14 @@ std::vector<ConfigOption> ApiOptions() {
       {"MAX_BODY", "KIB", "Maximum size of a request body, in KiB.", "1024",
        Size<std::size_t>(&Config::max_body, 1, 65536, kKibibyte, kKibibyte)},
       {"LOGIN_FAILURES", "COUNT",
-       "Failed logins per minute from one address (of IPv6: one /64) to one namespace; ten times "
-       "as\nmany to all namespaces. Further attempts get 429 without a check of the key. Other "
-       "addresses\nare not affected.",
+       "Failed logins per minute from one address (IPv6: one /64) to one namespace; ten times as\n"
+       "many to all namespaces. Further attempts get 429 without a check of the key. Other "
+       "addresses\n"
+       "are not affected.",
        "30", Number(&Config::login_failures, 1, 1'000'000)},
       {"API_TRUSTED_PROXIES", "ADDRESSES",
-       "Reverse proxies in front of the API: addresses or netblocks, several with commas. Only\n"
-       "their X-Forwarded-For header is believed, so that limits apply to each client behind\n"
+       "Reverse proxies in front of the API: addresses or netblocks, separated by commas. Only\n"
+       "their X-Forwarded-For header is trusted, so that limits apply to each client behind\n"
        "them. Empty: the header is ignored.",
        "", SetTrustedProxies},
       {"API_TLS_CERT", "FILE",
@@ -253,16 +255,17 @@ std::vector<ConfigOption> ApiOptions() {
 std::vector<ConfigOption> GossipOptions() {
   return {
       {"GOSSIP_PORT", "PORT",
-       "The UDP and TCP port on NODE_IP by which the nodes find and watch each other.", "13002",
-       Number(&Config::gossip_port, 1, 65535)},
+       "The UDP and TCP port on NODE_IP that the nodes use to discover and monitor each other.",
+       "13002", Number(&Config::gossip_port, 1, 65535)},
       {"GOSSIP_SEEDS", "ADDRESSES",
-       "Nodes to contact at the start, as ADDRESS or ADDRESS:PORT, separated by commas. Nodes that "
-       "are\nlisted in the database or on this node's disk are contacted in any case.",
+       "Nodes to contact at startup, as ADDRESS or ADDRESS:PORT, separated by commas. Nodes that "
+       "are\n"
+       "listed in the database or on this node's disk are contacted in any case.",
        "", SetGossipSeeds},
       {"GOSSIP_KEY_FILE", "FILE",
-       "File with the cluster's gossip keys, one of 64 hexadecimal digits per line. The first "
-       "one\nencrypts, all of them decrypt. Empty: the keys are in the database, and made by the "
-       "first node.",
+       "File with the cluster's gossip keys, one of 64 hexadecimal digits per line. The first one\n"
+       "encrypts, all of them decrypt. Empty: the keys are in the database, created by the first "
+       "node.",
        "", Text(&Config::gossip_key_file, IsAbsolutePathOrEmpty)},
   };
 }
@@ -273,9 +276,9 @@ std::vector<ConfigOption> NetworkOptions() {
        "The UDP port for VXLAN between the nodes. It must be the same on all nodes.", "4789",
        Number(&Config::mesh_port, 1, 65535)},
       {"NODE_EGRESS_NIC", "NIC",
-       "The interface for traffic between networks with NAT and the outside. While this node "
-       "serves the\nnetworks, it routes this traffic, and answers ARP requests for "
-       "FLOATING_NETWORK here.",
+       "The interface for traffic between networks with NAT and the outside. While this is the "
+       "network\n"
+       "node, it routes this traffic, and answers ARP requests for FLOATING_NETWORK here.",
        "the default route's", Text(&Config::node_egress_nic, IsInterfaceOrEmpty), EgressNic},
       {"FLOATING_NETWORK", "NETBLOCK",
        "The block of floating addresses. It must be the same on all nodes, and differ from that of "
@@ -295,7 +298,7 @@ std::vector<ConfigOption> NetworkOptions() {
       {"SERVICES_IMAGE", "NAME", "The Docker image of the network services. The node builds it.",
        "shakenfist-services:" + ThisVersion(), Text(&Config::services_image, IsNotEmpty)},
       {"DNS_SERVER", "ADDRESS", "The DNS server that instances in networks with NAT get by DHCP.",
-       "the host's own; behind a local stub, the one that the stub asks",
+       "the host's own; behind a local stub, the stub's upstream server",
        Text(&Config::dns_server, IsIpv4OrEmpty), HostDnsServer},
   };
 }
@@ -303,8 +306,8 @@ std::vector<ConfigOption> NetworkOptions() {
 std::vector<ConfigOption> InstanceOptions() {
   return {
       {"GUEST_ARCHITECTURE", "NAME",
-       "amd64 or arm64. Guests are emulated if it is not that of this host. A cluster refuses a\n"
-       "node that has another one than its first node.",
+       "amd64 or arm64. Guests are emulated if it is not that of this host. All nodes must use\n"
+       "the same value as the cluster's first node.",
        "the host's", SetGuestArchitecture, HostArchitecture},
       {"VIRT_TYPE", "TYPE",
        "kvm, qemu (emulation), or auto: kvm if a test guest runs with it on this host.", "auto",
@@ -324,7 +327,7 @@ std::vector<ConfigOption> InstanceOptions() {
       {"RAM_OVERCOMMIT_RATIO", "RATIO",
        "Memory of all instances, as a multiple of the host's memory. auto: 1, and QEMU's own "
        "memory\n"
-       "counts as well; but 1.5 in a cluster that release 0.1.0 made.",
+       "counts as well; but 1.5 in a cluster created by release 0.1.0.",
        "auto",
        [](Config& config, const std::string& text) -> Result<void> {
          config.ram_overcommit_ratio =
@@ -344,12 +347,11 @@ std::vector<ConfigOption> InstanceOptions() {
        "the same\non all nodes.",
        "120", Seconds(&Config::node_lost_grace, 30, 86400)},
       {"UNDO_TIME", "SECONDS",
-       "Time for which this node keeps the disks of a rebuilt instance, so that its owner can undo "
-       "the\nrebuild. 0 deletes them when the new instance has started.",
+       "How long this node keeps the disks of a rebuilt instance, so that its owner can undo the\n"
+       "rebuild. 0 deletes them when the new instance has started.",
        "86400", Seconds(&Config::undo_time, 0, 604800)},
       {"EVENT_DAYS", "DAYS",
-       "Time for which events are kept, also those of deleted objects. It must be the same on all "
-       "nodes.",
+       "How long events are kept, even for deleted objects. It must be the same on all nodes.",
        "90", Number(&Config::event_days, 1, 3660)},
       {"GUEST_AGENT", "BOOL",
        "Whether new instances get the agent with their config drive. It must be the same on all "
@@ -371,8 +373,8 @@ std::vector<ConfigOption> GuestOptions() {
        "Limit for each NIC of the guests on this node, in Mbit/s in each direction. 0: no limit.",
        "0", Number(&Config::guest_bandwidth, 0, 100'000, kBytesOfMegabit)},
       {"GUEST_IOPS", "COUNT",
-       "Limit for the disk operations a second of each guest on this node, from its next "
-       "start.\nIt does not limit bytes. 0: no limit.",
+       "Limit for the disk operations per second of each guest on this node, from its next start.\n"
+       "It does not limit bytes. 0: no limit.",
        "0", Number(&Config::guest_iops, 0, 1 << 24)},
   };
 }
@@ -389,7 +391,7 @@ std::vector<ConfigOption> ImageOptions() {
        "nodes.",
        "2", Number(&Config::blob_copies, 1, 9)},
       {"IMAGE_CHECK_INTERVAL", "SECONDS",
-       "Time for which a cached image is used before the node asks the source for a newer version.",
+       "How long a cached image is used before the node checks the source for a newer version.",
        "60", Seconds(&Config::image_check_interval, 1, 86400 * 365)},
       {"IMAGE_STALL_TIMEOUT", "SECONDS", "A download that receives no data for this time fails.",
        "30", Seconds(&Config::image_stall_timeout, 1, 86400)},
@@ -399,7 +401,7 @@ std::vector<ConfigOption> ImageOptions() {
        "separated\nby commas. A host name is allowed whatever its address is.",
        "", Servers(&images::FetchRules::allow)},
       {"IMAGE_DENY", "SERVERS",
-       "Servers from which no image is fetched, in the same format. It has precedence over "
+       "Servers from which no image is fetched, in the same format. It takes precedence over "
        "IMAGE_ALLOW.",
        "", Servers(&images::FetchRules::deny)},
   };

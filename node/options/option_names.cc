@@ -31,13 +31,13 @@ std::string NearestOption(std::string_view name,
     for (const ConfigOption& option : group.options) names.emplace_back(option.name);
   }
   const std::string near = NearestWord(names, name);
-  return near.empty() ? "sf-node --help lists all" : "the nearest is " + spell(near);
+  return near.empty() ? "see sf-node --help" : "did you mean " + spell(near) + "?";
 }
 
 std::string Quotable(std::string_view argument) {
   const std::string_view word = argument.substr(0, argument.find('='));
   const bool plain = word.size() <= 40 && word.find_first_of("/@:% ") == std::string_view::npos;
-  return plain ? fmt::format("'{}'", word) : "an argument (not repeated here)";
+  return plain ? fmt::format("'{}'", word) : "(hidden, may contain a secret)";
 }
 
 }  // namespace sf

@@ -19,7 +19,7 @@ Setter Seconds(Member<std::chrono::seconds> member, int low, int high) {
 Setter Switch(Member<bool> member) {
   return [=](Config& config, const std::string& text) -> Result<void> {
     const auto is_on = ToFlag(text);
-    if (!is_on) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
+    if (!is_on) return Fail(Code::kInvalid, "'{}' is not a boolean: expected true or false", text);
     config.*member = *is_on;
     return {};
   };
@@ -32,8 +32,9 @@ Result<void> IsName(const std::string& text) {
            c == '-';
   });
   if (clean && !text.empty() && text.size() <= kNameLimit) return {};
-  return Fail(Code::kInvalid, "'{}' is not a name of 1 to {} letters, digits, dots and hyphens",
-              text, kNameLimit);
+  return Fail(Code::kInvalid,
+              "'{}' is not a valid name: expected 1 to {} letters, digits, dots and hyphens", text,
+              kNameLimit);
 }
 
 Result<void> IsIpv4(const std::string& text) {
@@ -60,12 +61,12 @@ Result<void> IsAbsolutePathOrEmpty(const std::string& text) {
 Result<void> IsInterfaceOrEmpty(const std::string& text) {
   constexpr std::size_t kLimit = 15;  // This is IFNAMSIZ without its NUL.
   if (text.size() <= kLimit && text.find_first_of("/ \t") == std::string::npos) return {};
-  return Fail(Code::kInvalid, "'{}' is not the name of a network interface", text);
+  return Fail(Code::kInvalid, "'{}' is not a valid network interface name", text);
 }
 
 Result<void> IsNotEmpty(const std::string& text) {
   if (!text.empty()) return {};
-  return Fail(Code::kInvalid, "it is empty");
+  return Fail(Code::kInvalid, "must not be empty");
 }
 
 Result<void> IsIpv4OrEmpty(const std::string& text) {

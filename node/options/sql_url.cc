@@ -47,7 +47,8 @@ Result<std::string> PercentDecoded(std::string_view text) {
       c = static_cast<char>(*byte);
       i += 2;
     }
-    if ((c >= 0 && c < ' ') || c == 0x7f) return Fail(Code::kInvalid, "it has a control character");
+    if ((c >= 0 && c < ' ') || c == 0x7f)
+      return Fail(Code::kInvalid, "the URL contains a control character");
     out += c;
   }
   return out;
@@ -59,14 +60,14 @@ Result<SqlUrl::Host> ParseHost(std::string_view text) {
   const std::size_t colon = text.find(':', bracketed ? text.find(']') : 0);
   if (colon != std::string_view::npos) {
     const auto port = ParseDigits(text.substr(colon + 1), 10, 1, 65535);
-    if (!port) return Fail(Code::kInvalid, "a host's port is not a number from 1 to 65535");
+    if (!port) return Fail(Code::kInvalid, "invalid port: expected a number from 1 to 65535");
     host.port = *port;
   }
   std::string_view name = text.substr(0, colon);
   const bool closed = bracketed && name.size() > 2 && name.ends_with(']');
   if (closed) name = name.substr(1, name.size() - 2);
   if (!IsMadeOf(name, closed ? ":." : ".-")) {
-    return Fail(Code::kInvalid, "a host is neither a name nor an address ([...] for IPv6)");
+    return Fail(Code::kInvalid, "invalid host: expected a name or an address ([...] for IPv6)");
   }
   host.name = name;
   return host;
@@ -97,17 +98,17 @@ std::string ToText(const std::vector<SqlUrl::Host>& hosts) {
 
 Result<SqlUrl> ParseSqlUrl(std::string_view text) {
   constexpr std::string_view kForm = "mysql://user:password@host[:port][,host[:port]...]/database";
-  if (!text.starts_with(kScheme)) return Fail(Code::kInvalid, "it must be of the form {}", kForm);
+  if (!text.starts_with(kScheme)) return Fail(Code::kInvalid, "invalid URL: expected {}", kForm);
   text.remove_prefix(kScheme.size());
   const std::size_t slash = text.find('/');
   const std::string_view authority = text.substr(0, slash);
   const std::size_t at = authority.find('@');
   if (slash == std::string_view::npos || at == std::string_view::npos ||
       authority.find('@', at + 1) != std::string_view::npos) {
-    return Fail(Code::kInvalid,
-                "it must be of the form {}, with '/', '@' and '%' in a password written as %2F, "
-                "%40 and %25",
-                kForm);
+    return Fail(
+        Code::kInvalid,
+        "invalid URL: expected {}, with '/', '@' and '%' in a password written as %2F, %40 and %25",
+        kForm);
   }
   const std::string_view login = authority.substr(0, at);
   const std::size_t colon = login.find(':');
@@ -115,13 +116,14 @@ Result<SqlUrl> ParseSqlUrl(std::string_view text) {
   SqlUrl url;
   url.hosts = TRY(ParseSqlHosts(authority.substr(at + 1)));
   url.user = TRY(PercentDecoded(login.substr(0, colon)));
-  if (url.user.empty()) return Fail(Code::kInvalid, "it names no user");
+  if (url.user.empty()) return Fail(Code::kInvalid, "the URL has no user name");
   if (colon != std::string_view::npos) {
     url.password = TRY(PercentDecoded(login.substr(colon + 1)));
   }
   url.database = TRY(PercentDecoded(text.substr(slash + 1)));
   if (!IsMadeOf(url.database, "_$-") || url.database.size() > kMaxDatabaseName) {
-    return Fail(Code::kInvalid, "its database is not a name of 1 to {} letters, digits, _, $ or -",
+    return Fail(Code::kInvalid,
+                "invalid database name: expected 1 to {} letters, digits, _, $ or -",
                 kMaxDatabaseName);
   }
   return url;
@@ -131,11 +133,10 @@ Result<SqlUrl> ReadSqlUrl(const std::string& text) {
   if (!text.starts_with('/')) return ParseSqlUrl(text);
   const auto kept = ReadSecret(text, kMaxFile);
   if (!kept && text.starts_with(kCredentials)) {
-    return Fail(
-        Code::kInvalid,
-        "{}; systemd shows it only to the unit, and while that runs: for other commands, name "
-        "the file that its LoadCredential= reads",
-        kept.error().message);
+    return Fail(Code::kInvalid,
+                "{}; systemd exposes it only to the running unit: for other commands, specify the "
+                "file that its LoadCredential= reads",
+                kept.error().message);
   }
   if (!kept) return tl::unexpected(kept.error());
   return ParseSqlUrl(Trimmed(*kept));

@@ -130,12 +130,12 @@ Result<void> Collect(pid_t child, Pipe& output, Pipe& errors, const ChildLimits&
   const FileDescriptor end(::pidfd_open(child, 0));
   const auto may_write = [&] { return output.read_end >= 0 || errors.read_end >= 0; };
   while (may_write() || !HasEnded(child)) {
-    if (stop.stop_requested()) return Fail(Code::kUnavailable, "it was cancelled");
+    if (stop.stop_requested()) return Fail(Code::kUnavailable, "cancelled");
     if (Clock::now() >= deadline) {
-      return Fail(Code::kTimeout, "it took longer than {} s", limits.deadline.count());
+      return Fail(Code::kTimeout, "timed out after {} s", limits.deadline.count());
     }
     if (out.size() > limits.output) {
-      return Fail(Code::kTooLarge, "it wrote more than {} bytes", limits.output);
+      return Fail(Code::kTooLarge, "output exceeds {} bytes", limits.output);
     }
     // poll() skips negative descriptors, which are those of streams that have ended.
     std::array<pollfd, 3> streams = {pollfd{output.read_end, POLLIN, 0},
@@ -223,7 +223,7 @@ Result<std::string> RunChild(const std::vector<std::string>& command, const Chil
     return Fail(collected.error().code, "{}: {}", command[0], collected.error().message);
   }
   if (WIFSIGNALED(status)) {
-    return Fail(Code::kInternal, "{} was ended by signal {}: {}", command[0], WTERMSIG(status),
+    return Fail(Code::kInternal, "{} was killed by signal {}: {}", command[0], WTERMSIG(status),
                 Tail(err));
   }
   if (WEXITSTATUS(status) > limits.highest_good_status) {

@@ -16,7 +16,7 @@ Result<std::string> FindOwnProgram(std::string_view name) {
   for (const auto& path : {installed, prefix / "net" / name}) {
     if (Exists(path)) return path.string();
   }
-  return Fail(Code::kNotFound, "{} is missing; install Shaken Fist again", installed.string());
+  return Fail(Code::kNotFound, "{} is missing; reinstall Shaken Fist", installed.string());
 }
 
 }  // namespace sf

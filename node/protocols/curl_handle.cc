@@ -60,17 +60,19 @@ void CurlHandle::Trust(const HttpTrust& trust) {
 std::string CurlHandle::Explain(CURLcode code, int redirects) const {
   const std::string_view detail = detail_.data();
   switch (code) {
-    case CURLE_COULDNT_RESOLVE_HOST: return "its host name cannot be resolved";
-    case CURLE_UNSUPPORTED_PROTOCOL: return "it leads to something that is neither http nor https";
+    case CURLE_COULDNT_RESOLVE_HOST: return "cannot resolve the host name";
+    case CURLE_UNSUPPORTED_PROTOCOL:
+      return "the URL or a redirect uses a protocol other than http or https";
     case CURLE_TOO_MANY_REDIRECTS: return fmt::format("more than {} redirects", redirects);
     case CURLE_PEER_FAILED_VERIFICATION:
       return fmt::format("its certificate is not trusted here: {}", Trimmed(detail));
-    case CURLE_SSL_CACERT_BADFILE: return "the authorities to trust cannot be read";
+    case CURLE_SSL_CACERT_BADFILE: return "cannot read the CA certificates";
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
-      return "another server than the one that was meant answers";
-    case CURLE_PARTIAL_FILE: return "the server closed the connection before the end of its answer";
-    case CURLE_GOT_NOTHING: return "the server closed the connection without an answer";
-    case CURLE_ABORTED_BY_CALLBACK: return "it was cancelled";
+      return "the server's public key does not match the expected one";
+    case CURLE_PARTIAL_FILE:
+      return "the server closed the connection before the response was complete";
+    case CURLE_GOT_NOTHING: return "the server closed the connection without a response";
+    case CURLE_ABORTED_BY_CALLBACK: return "cancelled";
     default: break;
   }
   // libcurl 7.88 asks for the peer's address after the handshake, and reports only its first error.

@@ -52,7 +52,8 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
     case CURLE_PEER_FAILED_VERIFICATION:
       return fail("the server's certificate is untrusted, expired, or for another name");
     case CURLE_SSL_CONNECT_ERROR: return fail("the TLS handshake failed; check scheme and port");
-    case CURLE_USE_SSL_FAILED: return fail("the server offers no STARTTLS, which a login needs");
+    case CURLE_USE_SSL_FAILED:
+      return fail("the server does not offer STARTTLS, which is required to log in");
     case CURLE_LOGIN_DENIED: return fail("the server refused the login");
     case CURLE_OPERATION_TIMEDOUT:
       if (sent_bytes > 0)

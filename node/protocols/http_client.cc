@@ -62,7 +62,7 @@ std::size_t OnHeader(char* bytes, std::size_t, std::size_t count, void* context)
   }
   exchange.head_bytes += count;
   if (exchange.head_bytes > kMaxHeadBytes) {
-    exchange.refusal = "the headers of the answer are too large";
+    exchange.refusal = "the response headers are too large";
     return 0;
   }
   if (const auto colon = line.find(':'); colon != std::string_view::npos) {
@@ -76,7 +76,8 @@ std::size_t OnBody(char* bytes, std::size_t, std::size_t count, void* context) n
   exchange.GiveHead();
   if (exchange.body_unwanted) return 0;
   if (count > exchange.max_bytes - exchange.received) {
-    exchange.refusal = fmt::format("the answer exceeds the limit of {} bytes", exchange.max_bytes);
+    exchange.refusal =
+        fmt::format("the response exceeds the limit of {} bytes", exchange.max_bytes);
     return 0;
   }
   exchange.received += count;
@@ -109,7 +110,7 @@ bool Guarded(Exchange& exchange, std::string address) {
   curl_easy_getinfo(exchange.curl, CURLINFO_EFFECTIVE_URL, &url);
   if (url == nullptr) url = "";
   HttpTarget target{WithoutCredentials(url), PartOfUrl(url, CURLUPART_HOST), std::move(address)};
-  Result<void> judged = Fail(Code::kInvalid, "{}: the URL names no host", target.url);
+  Result<void> judged = Fail(Code::kInvalid, "{}: the URL has no host", target.url);
   if (!target.host.empty()) judged = (*exchange.guard)(target);
   if (judged) return true;
   exchange.refused = std::move(judged).error();
@@ -141,7 +142,7 @@ Result<Slist> ToSlist(const HttpHeaders& headers) {
       return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
     };
     if (std::any_of(line.begin(), line.end(), is_control)) {
-      return Fail(Code::kInvalid, "the request header {} holds a control byte", name);
+      return Fail(Code::kInvalid, "the request header {} contains a control character", name);
     }
     list.reset(curl_slist_append(list.release(), line.c_str()));
   }
@@ -209,8 +210,8 @@ struct HttpClient::Implementation : CurlHandle {
       curl_off_t connected = 0;
       curl_easy_getinfo(curl, CURLINFO_CONNECT_TIME_T, &connected);
       if (code == CURLE_OPERATION_TIMEDOUT && download && connected > 0) {
-        cause = fmt::format("the transfer stalled: less than {} bytes a second came ({})",
-                            kStallSpeed, cause);
+        cause = fmt::format("the transfer stalled: less than {} bytes per second ({})", kStallSpeed,
+                            cause);
       }
       return Fail(ToCode(code), "{} {}: {}", method, WithoutCredentials(url), cause);
     }

@@ -92,7 +92,7 @@ Result<void> Wait(const ByteStream& stream, short events, Clock::time_point dead
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
   pollfd ready{.fd = stream.descriptor(), .events = events, .revents = 0};
   if (left.count() > 0 && ::poll(&ready, 1, static_cast<int>(left.count())) != 0) return {};
-  return Fail(Code::kTimeout, "{}: no answer in time", WithoutCredentials(url));
+  return Fail(Code::kTimeout, "{}: timed out waiting for a response", WithoutCredentials(url));
 }
 
 /// The request for `url`, "scheme://host/target", as it is sent.
@@ -159,7 +159,7 @@ Result<HttpSwitch> SwitchProtocol(const HttpRequest& request) {
       const std::size_t end = received.find("\r\n\r\n");
       if (end == std::string::npos) {
         if (!ended) continue;
-        return Fail(Code::kUnavailable, "{}: the server closed the connection without an answer",
+        return Fail(Code::kUnavailable, "{}: the server closed the connection without a response",
                     WithoutCredentials(request.url));
       }
       body = end + 4;
@@ -176,7 +176,7 @@ Result<HttpSwitch> SwitchProtocol(const HttpRequest& request) {
     if (ended) break;
   }
   if (body == 0) {
-    return Fail(Code::kTooLarge, "{}: the headers of the answer are too large",
+    return Fail(Code::kTooLarge, "{}: the response headers are too large",
                 WithoutCredentials(request.url));
   }
   answer.response.body = received.substr(body, length);

@@ -31,12 +31,12 @@ Result<void> CheckLocalSocket(const std::filesystem::path& storage) {
       return Fail(Code::kUnauthorized, "only root may open {}: run the command with sudo", path);
     case ENOENT:
       return Fail(Code::kUnavailable,
-                  "there is no {}: start sf-node, or restart it after an upgrade. If it has another"
-                  " STORAGE_PATH, set SHAKENFIST_STORAGE_PATH",
+                  "{} does not exist: start sf-node, or restart it after an upgrade. If it uses a "
+                  "different STORAGE_PATH, set SHAKENFIST_STORAGE_PATH",
                   path);
     case ECONNREFUSED:
       return Fail(Code::kUnavailable,
-                  "no node listens on {}: start sf-node, or wait until it has started", path);
+                  "no node is listening on {}: start sf-node, or wait until it has started", path);
     default:
       return Fail(Code::kUnavailable, "cannot connect to {}: {}", path, std::strerror(failure));
   }
@@ -54,8 +54,8 @@ Result<LocalApi> ReadLocalApi(const std::filesystem::path& storage) {
   const auto text = ReadWhole(path);
   if (!text && text.error().code == Code::kNotFound) {
     return Fail(Code::kNotFound,
-                "no node has run here yet: there is no {}. With another STORAGE_PATH, give it as"
-                " --storage-path",
+                "no node has run here yet: {} does not exist. If the node uses a different "
+                "STORAGE_PATH, pass it with --storage-path",
                 path.string());
   }
   if (!text) return tl::unexpected(text.error());
@@ -64,8 +64,7 @@ Result<LocalApi> ReadLocalApi(const std::filesystem::path& storage) {
     return api.contains(key) && api[key].is_string();
   };
   if (!api.is_object() || !is_text("url") || !is_text("token")) {
-    return Fail(Code::kInternal, "{} is not what a node wrote: start the node again",
-                path.string());
+    return Fail(Code::kInternal, "{} is corrupt: restart the node", path.string());
   }
   return LocalApi{api["url"], api["token"],
                   is_text("public_key") ? api["public_key"].get<std::string>() : ""};

@@ -45,7 +45,7 @@ bool IsPortFree(const std::string& address, int port) {
 
 Result<FileDescriptor> ConnectTcp(const std::string& address, std::uint16_t port) {
   const AddressInfo info = InfoOf(address, port);
-  if (!info) return Fail(Code::kInvalid, "{} is no address", address);
+  if (!info) return Fail(Code::kInvalid, "{} is not an IP address", address);
   FileDescriptor socket(::socket(info->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const int attempts = 3;  // 15 s; by default it is two minutes until a silent host is given up
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_SYNCNT, &attempts, sizeof attempts);

@@ -104,7 +104,7 @@ void Tunnels::TakeNew() {
   for (Pair& pair : taken) {
     const Key key = next_++;
     if (!watcher_->Add(key, WishesOf(pair))) {
-      (void)pair.client->End("the node has no memory left for this");
+      (void)pair.client->End("the node is out of memory");
       --open_;
       continue;
     }

@@ -20,7 +20,7 @@ std::size_t BytesForLength(std::uint64_t length) {
 }
 
 tl::unexpected<Error> BrokenProtocol() {
-  return Fail(Code::kInvalid, "the peer does not keep to the WebSocket protocol");
+  return Fail(Code::kInvalid, "the peer violated the WebSocket protocol");
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ void BuildCheck::Tick() {
   ticks_without_list_ = list_error_.Read()->empty() ? 0 : ticks_without_list_ + 1;
   if (job_.state().phase == PeriodicJob::State::Phase::kRunning &&
       ++ticks_of_write_ == kMaxTicksOfWrite)
-    storage_error_ = "a write to STORAGE_PATH does not return";
+    storage_error_ = "a write to STORAGE_PATH is hanging";
   Publish();
   job_.Tick();
   if (ticks_until_self_test_ > 0) --ticks_until_self_test_;

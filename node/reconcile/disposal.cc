@@ -84,10 +84,10 @@ bool Disposal::IsUsed(const InstanceId& id) const {
 Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId& id,
                                   Ending ending) const {
   if (!IsStillAskedFor(rows, id, ending))
-    return Fail(Code::kConflict, "instance {} has changed since its ending was planned", id);
+    return Fail(Code::kConflict, "instance {} has changed since its removal was planned", id);
   switch (TRY(store_.snapshots.DebtOf(id))) {
     case store::SnapshotDebt::kUnderWay:
-      return Fail(Code::kNotReady, "a snapshot of instance {} is under way", id);
+      return Fail(Code::kNotReady, "a snapshot of instance {} is in progress", id);
     case store::SnapshotDebt::kFailed: return DiskFate(id, "its last snapshot has failed");
     case store::SnapshotDebt::kNone: break;
   }

@@ -23,7 +23,7 @@ Result<void> Disposal::EndUndo(const InstanceId& old) {
   if (entries.empty() && !Exists(storage_ / "instances" / old.value))
     return store_.undos.Withdraw(old, fmt::format("node {} no longer has the old disks", self_));
   if (TRY(store_.undos.AreDisksWanted(old)))
-    return Fail(Code::kNotReady, "the disks of instance {} are still wanted", old);
+    return Fail(Code::kNotReady, "the disks of instance {} are still needed", old);
   // An offer also vanishes with the restore of a backup, or with an undo that has not finished.
   const bool was_wished = TRY(store::HasTombstone(store_.database, old.value));
   const std::string reason = "no undo can bring them back any more";

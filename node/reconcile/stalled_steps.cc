@@ -44,7 +44,7 @@ std::map<std::string, std::string> StalledSteps::List(Time now) const {
   std::map<std::string, std::string> stalled;
   for (const auto& [key, step] : steps_) {
     if (now - step.since < kLimit || step.IsMoving(now)) continue;
-    stalled[key] = step.error.empty() ? "its current step does not end" : step.error;
+    stalled[key] = step.error.empty() ? "the current step has not finished" : step.error;
   }
   return stalled;
 }

@@ -72,8 +72,8 @@ std::string NewAuthority(Database& database) {
 Result<void> CheckNotAside(Session& session) {
   if (!TRY(AreAside(session))) return {};
   return Fail(Code::kUnavailable,
-              "the database is moving to another server; if that was interrupted, repeat sudo"
-              " sf-node database move");
+              "the database is being moved to another server; if the move was interrupted, run "
+              "sudo sf-node database move again");
 }
 
 }  // namespace sf::store

@@ -100,7 +100,7 @@ Result<DumpHead> ReadHead(Session& session, const std::vector<std::string>& tabl
     head = {step, rows.at(0).Text(0), rows[0].Text(1)};
     break;
   }
-  if (head.cluster_id.empty()) return Fail(Code::kNotFound, "the database has no cluster");
+  if (head.cluster_id.empty()) return Fail(Code::kNotFound, "the database contains no cluster");
   return head;
 }
 
@@ -179,8 +179,8 @@ Result<void> CheckUnused(Session& session, const std::vector<std::string>& table
   const auto others = TRY(OtherClients(session));
   if (!others.empty()) {
     return Fail(Code::kConflict,
-                "the database is in use from {}: stop sf-node on all nodes, and whatever else is"
-                " connected to it",
+                "the database is in use from {}: stop sf-node on all nodes, and disconnect any "
+                "other clients",
                 Joined(others, [](const Row& row) { return row.Text(0); }));
   }
   if (std::ranges::count(tables, "nodes") == 0) return {};
@@ -332,11 +332,10 @@ Result<void> Load(Database& database, int schema, bool drop_tables, const DumpSo
     const auto tables = TRY(ReadTableNames(session));
     TRY(CheckUnused(session, tables));
     if (!tables.empty() && !drop_tables) {
-      return Fail(
-          Code::kConflict,
-          "the database is not empty: it has {} tables. Name an empty one in SQL_URL, or add"
-          " --replace to have all of them dropped",
-          tables.size());
+      return Fail(Code::kConflict,
+                  "the database is not empty: it has {} tables. Specify an empty database in "
+                  "SQL_URL, or pass --replace to drop all of them",
+                  tables.size());
     }
     TRY(DropTables(session));
     const auto filled = Fill(session, schema, next);

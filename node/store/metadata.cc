@@ -25,7 +25,7 @@ Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const Metadata
   if (rows.empty()) return Fail(Code::kNotFound, "{} {} not found", where.noun, object);
   json metadata = json::parse(rows.front().Text(0), nullptr, /*allow_exceptions=*/false);
   if (!metadata.is_object()) {
-    return Fail(Code::kInternal, "the metadata of {} {} is damaged", where.noun, object);
+    return Fail(Code::kInternal, "the metadata of {} {} is corrupt", where.noun, object);
   }
   if (value) {
     metadata[key] = *value;
@@ -34,7 +34,7 @@ Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const Metadata
   }
   std::string text = metadata.dump();
   if (text.size() > kMaxMetadataBytes) {
-    return Fail(Code::kInvalid, "the metadata of {} {} would take {} bytes; {} are allowed",
+    return Fail(Code::kInvalid, "the metadata of {} {} would be {} bytes; the maximum is {}",
                 where.noun, object, text.size(), kMaxMetadataBytes);
   }
   return text;

@@ -48,11 +48,10 @@ Result<int> Highest(Session& session, std::string_view column, const std::string
 Result<Migration> Plan(Session& session) {
   const int version = TRY(Highest(session, "version", "schema_version"));
   if (version > kSchemaVersion + 1) {
-    return Fail(
-        Code::kConflict,
-        "the database's schema is version {}, and this sf-node knows version {}: at most one"
-        " version newer can be used; upgrade this sf-node",
-        version, kSchemaVersion);
+    return Fail(Code::kConflict,
+                "database schema version {} is too new: this sf-node supports version {} and the "
+                "next one; upgrade this sf-node",
+                version, kSchemaVersion);
   }
   const int stored = TRY(StoredStep(session));
   return Migration{stored, std::max(stored, NewestStep())};
@@ -219,7 +218,7 @@ Result<void> LockSchema(Session& session) {
         holder.at(0).Text(0));
   }
   return Fail(Code::kUnavailable,
-              "another daemon has been migrating the schema, or a backup reading it, for {} s",
+              "the schema has been locked for {} s by another daemon's migration or by a backup",
               kLockWaitSeconds);
 }
 

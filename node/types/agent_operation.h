@@ -106,11 +106,11 @@ void ListApiFields(AgentOperationView& view, auto field) {
   field("namespace", view.name_space, {});
   field("instance_uuid", view.instance_uuid, {});
   field("state", view.state, {});
-  field("commands", view.commands, {.about = "In the order of execution"},
+  field("commands", view.commands, {.about = "The commands, in execution order"},
         DescribedAs<std::vector<JsonObject>>());
-  field("results", view.results, {.about = "By the position of the command"},
+  field("results", view.results, {.about = "The results, keyed by command index"},
         DescribedAs<std::map<std::string, JsonObject>>());
-  field("error_message", view.error_message, {.about = "The reason for the state error"});
+  field("error_message", view.error_message, {.about = "Why the state is error"});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
   field("version", view.version, {});
 }
@@ -124,9 +124,7 @@ void ListApiFields(AgentOperationQuery& request, auto field) {
 }
 
 inline constexpr FieldRules kFileModeRules = {
-    .about =
-        "A number, like 420 or 33188 for rw-r--r--, or a text as for chmod, like 0644 or "
-        "u+x,go=r",
+    .about = "A number, like 420 or 33188 for rw-r--r--, or a chmod string, like 0644 or u+x,go=r",
     .required = true};
 
 struct PutFileRequest {
@@ -141,7 +139,7 @@ struct PutFileRequest {
 
 void ListApiFields(PutFileRequest& request, auto field) {
   field("blob_uuid", request.blob_uuid, {.required = true});
-  field("path", request.path, {.about = "In the guest", .required = true});
+  field("path", request.path, {.about = "The path in the guest", .required = true});
   field("mode", request.mode, kFileModeRules,
         DescribedAs<std::variant<std::int64_t, std::string>>());
 }
@@ -156,7 +154,7 @@ struct WriteFileRequest {
 };
 
 void ListApiFields(WriteFileRequest& request, auto field) {
-  field("path", request.path, {.about = "In the guest", .required = true});
+  field("path", request.path, {.about = "The path in the guest", .required = true});
   field("content", request.content,
         {.about = "Up to 64 KiB, in base64", .required = true, .keeps_empty_text = true});
   field("mode", request.mode, kFileModeRules,
@@ -170,7 +168,7 @@ struct GetFileRequest {
 };
 
 void ListApiFields(GetFileRequest& request, auto field) {
-  field("path", request.path, {.about = "In the guest", .required = true});
+  field("path", request.path, {.about = "The path in the guest", .required = true});
 }
 
 struct ExecuteRequest {
@@ -196,8 +194,8 @@ void ListApiFields(RunCommandRequest& request, auto field) {
   field("command_line", request.command_line, {.required = true});
   field("stdin", request.input, {.about = "Up to 64 KiB, in base64"});
   field("timeout", request.timeout_s,
-        {.about = "Seconds from the start of the command. The node's AGENT_DEADLINE is the default "
-                  "and the maximum",
+        {.about = "Timeout in seconds from the start of the command. The node's AGENT_DEADLINE is "
+                  "the default and the maximum",
          .least = 1});
 }
 
@@ -211,7 +209,7 @@ struct PasswordView {
 
 void ListApiFields(PasswordView& view, auto field) {
   field("password", view.password, {});
-  field("operation_uuid", view.operation_uuid, {.about = "Of the agent operation"});
+  field("operation_uuid", view.operation_uuid, {.about = "The UUID of the agent operation"});
 }
 
 }  // namespace sf

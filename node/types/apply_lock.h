@@ -23,7 +23,7 @@ struct ApplyLockRequest {
 };
 
 void ListApiFields(ApplyLockRequest& request, auto field) {
-  field("holder", request.holder, {.about = "A UUID that the client has chosen", .required = true});
+  field("holder", request.holder, {.about = "A UUID chosen by the client", .required = true});
   field("namespace", request.name_space, {.about = "Default: your own"});
 }
 

@@ -59,20 +59,22 @@ struct VersionView {
 };
 
 void ListApiFields(VersionView& view, auto field) {
-  field("index", view.index, {.about = "In a list of versions", .omitted_if_unset = true});
+  field("index", view.index,
+        {.about = "The version number; only in a list of versions", .omitted_if_unset = true});
   field("uuid", view.uuid, {});
   field("size", view.size, {.about = "Bytes"});
   field("sha256", view.sha256, {});
-  field("sha512", view.sha512, {.about = "Of an image, empty for the first seconds"});
+  field("sha512", view.sha512, {.about = "For an image, empty for the first few seconds"});
   field("virtual size", view.virtual_size,
         {.about = "Size of the disk in bytes; 0 if it is not an image, or not inspected yet"});
-  field("inspection", view.inspection, {.about = "Older releases inspect no files"});
+  field("inspection", view.inspection, {.about = "Older releases do not inspect files"});
   field("inspection_error", view.inspection_error, {.about = "The reason for no_disk or failed"});
   field("reference_count", view.reference_count,
-        {.about = "Versions of artifacts, labels and instances that use it"});
-  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot adds to"});
+        {.about = "The number of artifact versions, labels and instances that use it"});
+  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot is based on"});
   field("instances", view.instances, {.about = "The instances that use it"});
-  field("missing", view.missing, {.about = "No node has its file, or one that it depends on"});
+  field("missing", view.missing,
+        {.about = "Its file, or one that it depends on, is not on any node"});
 }
 
 struct ArtifactView {
@@ -119,7 +121,7 @@ void ListApiFields(ArtifactView& view, auto field) {
   field("max_versions", view.max_versions, {});
   field("index", view.index, {.about = "The number of the newest version; 0 if there is none"});
   field("blob_uuid", view.blob_uuid, {.about = "The blob of the newest version"});
-  field("blobs", view.blobs, {.about = "By version number"});
+  field("blobs", view.blobs, {.about = "The blobs, keyed by version number"});
   field("fetching", view.fetching,
         {.about = "Whether a node has yet to fetch or check the URL, after POST /artifacts"});
   field("progress", view.progress, {});
@@ -168,13 +170,13 @@ void ListApiFields(BlobView& view, auto field) {
   field("modified", view.modified, {});
   field("fetched_at", view.fetched_at, {});
   field("last_used", view.last_used, {});
-  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot adds to"});
+  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot is based on"});
   field("transcodes", view.transcodes, {}, DescribedAs<JsonObject>());
   field("locations", view.locations, {.about = "The nodes that store it"});
   field("reference_count", view.reference_count,
-        {.about = "Versions of artifacts, labels and instances that use it"});
+        {.about = "The number of artifact versions, labels and instances that use it"});
   field("sha256", view.sha256, {});
-  field("sha512", view.sha512, {.about = "Of an image, empty for the first seconds"});
+  field("sha512", view.sha512, {.about = "For an image, empty for the first few seconds"});
   field("instances", view.instances, {.about = "The instances that use it"});
   field("virtual size", view.virtual_size, {.about = "Size of the disk in bytes"});
   field("file format", view.file_format, {.about = "null if it is not an image"});
@@ -188,7 +190,7 @@ struct ArtifactQuery : ListScope {
 
 void ListApiFields(ArtifactQuery& request, auto field) {
   ListApiFields(static_cast<ListScope&>(request), field);
-  field("node", request.node, {.about = "Its name"});
+  field("node", request.node, {.about = "The node's name"});
 }
 
 struct BlobQuery {
@@ -196,7 +198,7 @@ struct BlobQuery {
 };
 
 void ListApiFields(BlobQuery& request, auto field) {
-  field("node", request.node, {.about = "Its name"});
+  field("node", request.node, {.about = "The node's name"});
 }
 
 struct ByteRangeQuery {
@@ -205,7 +207,7 @@ struct ByteRangeQuery {
 };
 
 void ListApiFields(ByteRangeQuery& request, auto field) {
-  field("offset", request.offset, {.about = "Of the first byte", .least = 0});
+  field("offset", request.offset, {.about = "The offset of the first byte", .least = 0});
   field("limit", request.limit, {.about = "Maximum number of bytes", .least = 0});
 }
 
@@ -220,7 +222,7 @@ struct CacheRequest {
 
 void ListApiFields(CacheRequest& request, auto field) {
   field("url", request.url, {.required = true});
-  field("shared", request.shared, {.about = "Share it with all namespaces; for administrators"});
+  field("shared", request.shared, {.about = "Share it with all namespaces; administrators only"});
   field("namespace", request.name_space, {.is_name = true});
 }
 

@@ -50,7 +50,7 @@ void ListApiFields(Difference& difference, auto field) {
   field("from", difference.from, {});
   field("to", difference.to, {});
   field("in_place", difference.in_place,
-        {.about = "Whether it can change without the loss of a disk"});
+        {.about = "Whether it can be changed without losing a disk"});
 }
 
 /// This is the answer to a whole request for an object that exists.
@@ -71,17 +71,20 @@ struct ChangeView {
 
 void ListApiFields(ChangeView& change, auto field) {
   field("verdict", change.verdict,
-        {.about = "create and delete only occur in the answer of /dry-run"});
-  field("uuid", change.uuid, {.about = "Of the object, or of its successor. A dry run makes none"});
+        {.about = "create and delete occur only in the response of /dry-run"});
+  field("uuid", change.uuid,
+        {.about = "The UUID of the object or of its replacement. A dry run allocates none"});
   field("differences", change.differences, {});
   field("loses_disks", change.loses_disks, {});
   field("keeps_old_disks", change.keeps_old_disks,
-        {.about = "If an instance that has disks is replaced: whether they stay until its "
-                  "successor has started",
+        {.about = "If an instance with disks is replaced: whether they are kept until its "
+                  "replacement has started",
          .omitted_if_unset = true});
-  field("undo_seconds", change.undo_s,
-        {.about = "For how long the old disks then stay for an undo, if their node has the room",
-         .omitted_if_unset = true});
+  field(
+      "undo_seconds", change.undo_s,
+      {.about =
+           "How long the old disks are then kept for an undo, if their node has enough disk space",
+       .omitted_if_unset = true});
 }
 
 /// Returns whether the change of a group gives all of its members a successor.
@@ -104,9 +107,10 @@ struct DryRunStep {
 
 void ListApiFields(DryRunStep& step, auto field) {
   field("kind", step.kind, {.required = true});
-  field("uuid", step.uuid, {.about = "Of the object to change or delete; absent: create one"});
+  field("uuid", step.uuid,
+        {.about = "The UUID of the object to change or delete; omit it to create one"});
   field("request", step.request,
-        {.about = "The body of the POST or PUT; absent: delete the object"},
+        {.about = "The body of the POST or PUT; omit it to delete the object"},
         DescribedAs<std::optional<JsonObject>>());
 }
 
@@ -122,8 +126,8 @@ struct StepOutcome : ChangeView {
 void ListApiFields(StepOutcome& outcome, auto field) {
   field("step", outcome.step, {.about = "Its position in the request, from 0"});
   field("unpublish_first", outcome.unpublish_first,
-        {.about = "If objects exchange ports: those to unpublish before any step is taken"});
-  field("warnings", outcome.warnings, {.about = "Those that the real call would give"});
+        {.about = "If objects swap ports: the ports to unpublish before the first step"});
+  field("warnings", outcome.warnings, {.about = "The warnings that the real request would return"});
   ListApiFields(static_cast<ChangeView&>(outcome), field);
 }
 

@@ -40,14 +40,17 @@ struct DeviceView {
 };
 
 void ListApiFields(DeviceView& device, auto field) {
-  field("model", device.model, {.about = "Its vendor and product, by which requests name it"});
-  field("name", device.name, {.about = "For people, if its node has the package pci.ids"});
+  field("model", device.model, {.about = "Its vendor and product ID, as used in requests"});
+  field("name", device.name,
+        {.about = "A human-readable name, if its node has the pci.ids package"});
   field("node", device.node, {});
-  field("slots", device.slots, {.about = "Of all its functions"});
+  field("slots", device.slots, {.about = "The PCI addresses of all its functions"});
   field("serial", device.serial, {.about = "Only for administrators"});
-  field("state", device.state, {.about = "gone: an instance has it, but its node does not"});
+  field("state", device.state,
+        {.about = "gone: assigned to an instance, but no longer present on its node"});
   field("problem", device.problem, {.about = "Why it is unusable"});
-  field("instance_uuid", device.instance_uuid, {.about = "Its holder, if you may see that"});
+  field("instance_uuid", device.instance_uuid,
+        {.about = "The instance that uses it, if visible to you"});
 }
 
 }  // namespace sf

@@ -20,11 +20,12 @@ struct SnapshotRequest {
 };
 
 void ListApiFields(SnapshotRequest& request, auto field) {
-  field("all", request.all, {.about = "All disks, with the nvram if the instance has uefi"});
+  field("all", request.all,
+        {.about = "Snapshot all disks, and the NVRAM if the instance has uefi"});
   field("device", request.device, {.about = "The name of the disk in the guest, like vda"});
   field("thin", request.thin,
-        {.about = "Store only what the disk has besides its image. Several disks of a running "
-                  "instance are copied in full."});
+        {.about = "Store only the differences from the disk's image. If several disks of a running "
+                  "instance are snapshotted, they are copied in full."});
 }
 
 struct AskedSnapshot {

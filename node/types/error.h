@@ -109,15 +109,17 @@ struct ErrorView {
 };
 
 void ListApiFields(ErrorView& view, auto field) {
-  field("error", view.error, {.about = "The message; an object only where the route says so"},
+  field("error", view.error, {.about = "The message; an object only where the endpoint says so"},
         DescribedAs<std::variant<std::string, JsonObject>>());
   field("status", view.status, {.about = "The HTTP status"});
-  field("reason", view.reason, {.about = "For programs. Later releases may add reasons"});
+  field("reason", view.reason,
+        {.about = "A machine-readable code. Later releases may add reasons"});
   field("field", view.field,
-        {.about = "The field of the request that is at fault, such as disk[0].bus",
+        {.about = "The request field that caused the error, such as disk[0].bus",
          .omitted_if_unset = true});
   field("shortage", view.shortage,
-        {.about = "What others hold now, so that waiting may help; or permanent, if it cannot",
+        {.about = "The resource that is currently exhausted, so that a retry may succeed; "
+                  "permanent if waiting cannot help",
          .omitted_if_unset = true});
 }
 

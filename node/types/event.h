@@ -21,7 +21,7 @@ struct EventQuery {
 
 void ListApiFields(EventQuery& request, auto field) {
   field("event_type", request.event_type, {.about = "audit, mutate, status, usage, …"});
-  field("limit", request.limit, {.about = "Maximum number", .least = 1, .most = 10'000});
+  field("limit", request.limit, {.about = "Maximum number of events", .least = 1, .most = 10'000});
 }
 
 struct AllEventsQuery : EventQuery {
@@ -35,9 +35,9 @@ struct AllEventsQuery : EventQuery {
 void ListApiFields(AllEventsQuery& request, auto field) {
   ListApiFields(static_cast<EventQuery&>(request), field);
   field("name", request.name,
-        {.about = "Only those of objects with this name or UUID", .is_name = true});
+        {.about = "Only events of objects with this name or UUID", .is_name = true});
   field("namespace", request.name_space,
-        {.about = "Only those of this namespace", .is_name = true});
+        {.about = "Only events in this namespace", .is_name = true});
   field("children", request.children, {.about = "Include the children of the namespace"});
   field("since", request.since, {.about = "Seconds since the epoch", .least = 0});
   field("before", request.before,
@@ -79,8 +79,8 @@ void ListApiFields(EventView& view, auto field) {
   field("name", view.name, {});
   field("namespace", view.name_space, {});
   field("by", view.by,
-        {.about = "Who acted: namespace, key and address, or as part: a part of the cluster, or "
-                  "root on a node. Empty in events of release 0.1.0."},
+        {.about = "Who acted: namespace, key and address; or part, which is a cluster component or "
+                  "root on a node. Empty in events from release 0.1.0."},
         DescribedAs<std::map<std::string, std::string>>());
 }
 

@@ -59,8 +59,9 @@ struct GroupSettings {
 void ListApiFields(GroupSettings& group, auto field) {
   field("name", group.name,
         {.about = "Its instances are called NAME-1, NAME-2, …", .required = true});
-  field("keep", group.keep, {.about = "How many instances", .least = 0, .most = kMaxMembers});
-  field("surge", group.surge, {.about = "Whether a change first adds an instance"});
+  field("keep", group.keep, {.about = "The number of instances", .least = 0, .most = kMaxMembers});
+  field("surge", group.surge,
+        {.about = "Whether a change adds a new instance before removing an old one"});
   field("instance", group.instance, {.required = true}, DescribedAs<MemberCreate>());
   field("metadata", group.metadata, {}, DescribedAs<MetadataView>());
 }
@@ -82,8 +83,8 @@ void ListApiFields(GroupCreate& request, auto field) {
   field("namespace", request.name_space, {.about = "Default: your own"});
   field("ready", request.ready,
         {.about = "The health check: created, agent or tcp/PORT. Default: created, or a port that "
-                  "answers"});
-  field("ports", request.ports, {.about = "To publish", .most_entries = kMaxPorts});
+                  "accepts connections"});
+  field("ports", request.ports, {.about = "The ports to publish", .most_entries = kMaxPorts});
 }
 
 struct GroupMemberView {
@@ -106,7 +107,7 @@ void ListApiFields(GroupMemberView& member, auto field) {
   field("node", member.node, {});
   field("addresses", member.addresses, {});
   field("state", member.state, {});
-  field("reason", member.reason, {.about = "Why it does not serve"});
+  field("reason", member.reason, {.about = "Why it is not serving"});
 }
 
 struct GroupView : GroupSettings {
@@ -139,15 +140,16 @@ void ListApiFields(GroupView& view, auto field) {
   ListApiFields(static_cast<GroupSettings&>(view), field);
   field("ready", view.ready, {.about = "The health check: created, agent or tcp/PORT"});
   field("members", view.members, {});
-  field("members_ready", view.members_ready, {.about = "How many serve and are as requested"});
-  field("members_serving", view.members_serving, {.about = "How many serve, also outdated ones"});
-  field("address", view.address, {.about = "Of its published ports"});
+  field("members_ready", view.members_ready,
+        {.about = "The number of instances that are serving and up to date"});
+  field("members_serving", view.members_serving,
+        {.about = "The number of instances that are serving, including outdated ones"});
+  field("address", view.address, {.about = "The address of its published ports"});
   field("public_addresses", view.public_addresses,
-        {.about = "Of its public ports", .omitted_if_unset = true});
-  field("complete", view.complete,
-        {.about = "Whether all instances are ready and as they are wanted"});
+        {.about = "The addresses of its public ports", .omitted_if_unset = true});
+  field("complete", view.complete, {.about = "Whether all instances are ready and up to date"});
   field("published", view.published, {});
-  field("problem", view.problem, {.about = "Why the group does not become complete"});
+  field("problem", view.problem, {.about = "What keeps the group from becoming complete"});
   field("version", view.version, {});
 }
 

@@ -43,7 +43,7 @@ struct TakeRequest {
 };
 
 void ListApiFields(TakeRequest& request, auto field) {
-  field("name", request.name, {.about = "For the instance from now on", .required = true});
+  field("name", request.name, {.about = "A new name for the instance", .required = true});
   field("ssh_key", request.ssh_key, {.about = "An OpenSSH public key that may log in"});
   field("lease", request.lease, {.about = "As for POST /instances"});
 }

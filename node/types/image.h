@@ -63,25 +63,28 @@ inline int ListingRank(const ImageView& image) {
 }
 
 void ListApiFields(ImageView& image, auto field) {
-  field("name", image.name, {.about = "The shortest text that means it as the base of a disk"});
+  field("name", image.name, {.about = "The shortest name that selects it as the base of a disk"});
   field("url", image.url, {.about = "Its full name, or the URL of a short name"});
   field("kind", image.kind, {});
-  field("origin", image.origin, {.about = "Where it came from, for people"});
-  field("namespace", image.name_space, {.about = "That of its artifact"});
+  field("origin", image.origin, {.about = "Where it came from, in human-readable form"});
+  field("namespace", image.name_space, {.about = "The namespace of its artifact"});
   field("shared", image.shared, {.about = "Whether all namespaces may use it"});
   field("shared_with_children", image.shared_with_children,
         {.about = "Whether the children of its namespace may use it"});
   field("artifact_uuid", image.artifact_uuid,
         {.about = "Null for a short name that is not cached"});
   field("blob_uuid", image.blob_uuid, {.about = "Its newest version"});
-  field("size", image.size, {.about = "Of its file, in bytes"});
-  field("disk_size", image.disk_size, {.about = "As a guest sees it, in bytes"});
+  field("size", image.size, {.about = "The file size, in bytes"});
+  field("disk_size", image.disk_size, {.about = "The disk size that a guest sees, in bytes"});
   field("created_at", image.created_at,
-        {.about = "When the cluster got it, in seconds since the epoch"});
-  field("versions", image.versions, {.about = "How many the cluster keeps. Sharing it shares all"});
+        {.about = "When it was added to the cluster, in seconds since the epoch"});
+  field(
+      "versions", image.versions,
+      {.about =
+           "The number of versions that the cluster keeps. Sharing the image shares all of them"});
   field("instances", image.instances,
-        {.about = "The names of those with a disk from any of its versions"});
-  field("groups", image.groups, {.about = "The names of those that need it for new members"});
+        {.about = "The names of the instances with a disk based on any of its versions"});
+  field("groups", image.groups, {.about = "The names of the groups that need it for new members"});
   field("missing", image.missing, {.about = "No node has the file of its newest version"});
 }
 

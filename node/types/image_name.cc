@@ -24,16 +24,16 @@ bool LooksLikeSize(std::string_view word) {
 Result<void> CheckImageName(const std::string& name, bool is_short_name) {
   if (name.empty() || name.size() > kLongestImageName || name.starts_with('-') ||
       name.starts_with('.') || !std::ranges::all_of(name, &FitsImageName)) {
-    return InField(
-        "name", Fail(Code::kInvalid,
-                     "'{}' cannot name an image: a name has up to {} letters, digits and . _ - : +",
-                     name, kLongestImageName));
+    return InField("name",
+                   Fail(Code::kInvalid,
+                        "invalid image name '{}': expected up to {} letters, digits and . _ - : +",
+                        name, kLongestImageName));
   }
   const char* other = nullptr;
   if (Lowered(name) == "none") other = "a blank disk";
   if (name.starts_with("label:")) other = "a label";
-  if (LooksLikeSize(name)) other = "the size of a disk";
-  if (is_short_name) other = "the image of a vendor";
+  if (LooksLikeSize(name)) other = "a disk size";
+  if (is_short_name) other = "a vendor image";
   if (other == nullptr) return {};
   return InField("name", Fail(Code::kInvalid, "{} means {}; choose another name", name, other));
 }

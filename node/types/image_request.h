@@ -19,7 +19,7 @@ struct ImageQuery : Scope {
 void ListApiFields(ImageQuery& request, auto field) {
   ListApiFields(static_cast<Scope&>(request), field);
   field("all", request.all,
-        {.about = "Without it, the answer has only the short names that are no fallbacks, and "
+        {.about = "Without it, the response lists only the short names that are not fallbacks, and "
                   "their URLs"});
 }
 
@@ -37,13 +37,13 @@ struct ImageAdd {
 };
 
 void ListApiFields(ImageAdd& request, auto field) {
-  field("upload_uuid", request.upload_uuid, {.about = "Give either this or blob_uuid"});
-  field("blob_uuid", request.blob_uuid, {.about = "A file that the cluster has already"});
+  field("upload_uuid", request.upload_uuid, {.about = "Specify either this or blob_uuid"});
+  field("blob_uuid", request.blob_uuid, {.about = "A file that is already in the cluster"});
   field("metadata", request.metadata,
-        {.about = "Entries for its blob. The list of images shows origin"},
+        {.about = "Metadata for its blob. The image list shows the origin entry"},
         DescribedAs<std::optional<MetadataView>>());
   field("namespace", request.name_space, {.about = "Default: your own", .is_name = true});
-  field("dry_run", request.dry_run, {.about = "Only check the name; this needs no file"});
+  field("dry_run", request.dry_run, {.about = "Only validate the name; no file is needed"});
 }
 
 }  // namespace sf

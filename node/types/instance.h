@@ -180,32 +180,32 @@ void ListApiFields(InstanceSettings& settings, auto field) {
   field("cpus", settings.cpus, {.about = "Required without image", .least = 1, .most = kMaxCpus});
   field("memory", settings.memory_mb,
         {.about = "In MB; required without image", .least = 1, .most = kMaxMemoryMb});
-  field("ssh_key", settings.ssh_key, {.about = "Public keys, one a line"});
+  field("ssh_key", settings.ssh_key, {.about = "Public keys, one per line"});
   field("user_data", settings.user_data, {.about = "base64; for cloud-init"});
   field("video", settings.video, {});
-  field("uefi", settings.uefi, {.about = "On arm64, all guests boot by UEFI"});
-  field("secure_boot", settings.secure_boot, {.about = "Needs uefi"});
+  field("uefi", settings.uefi, {.about = "On arm64, all guests boot with UEFI"});
+  field("secure_boot", settings.secure_boot, {.about = "Requires uefi"});
   field("nvram_template", settings.nvram_template,
-        {.about = "label:NAME or sf://blob/UUID; needs uefi"});
+        {.about = "label:NAME or sf://blob/UUID; requires uefi"});
   field("configdrive", settings.config_drive, {});
   field("side_channels", settings.side_channels,
-        {.about = "sf-agent is the channel of the agent", .most_entries = 8});
+        {.about = "sf-agent is the agent's channel", .most_entries = 8});
   field("spare_disk", settings.spare_disk_gb,
-        {.about = "GB by which the first disk is larger than its image, if it has no size",
+        {.about = "GB to add to the image size for the first disk, if that disk has no size",
          .least = 0,
          .most = kMaxDiskGb});
   field("devices", settings.devices,
-        {.about = "PCI devices of its node, each as vendor and product: 10de:2684",
+        {.about = "PCI devices to pass through, each as a vendor and product ID: 10de:2684",
          .most_entries = 16});
   field("windows", settings.windows,
-        {.about = "Give it a TPM. Unless the request says otherwise, it also gets secure boot, "
-                  "hyperv, SATA disks, e1000e NICs and a VGA card, and no agent"});
+        {.about = "Add a TPM. Unless the request says otherwise, the instance also gets secure "
+                  "boot, hyperv, SATA disks, e1000e NICs and a VGA card, and no agent"});
   field("agent", settings.agent,
-        {.about = "Whether cloud-init starts the agent of the config drive. Unset: a new instance "
-                  "gets it unless GUEST_AGENT is off, and an existing one stays as it is"});
+        {.about = "Whether cloud-init starts the agent from the config drive. If unset, a new "
+                  "instance gets it unless GUEST_AGENT is off, and an existing one is unchanged"});
   field("hyperv", settings.hyperv,
-        {.about = "Whether the machine has Hyper-V's enlightenments, for Windows. Unset: a new "
-                  "instance has none, and an existing one stays as it is"});
+        {.about = "Whether Hyper-V enlightenments are enabled, for Windows. If unset, a new "
+                  "instance has none, and an existing one is unchanged"});
 }
 
 /// Holds the part of a request that all members of a group have in common.
@@ -225,14 +225,14 @@ struct MemberCreate : InstanceSettings {
 
 void ListApiFields(MemberCreate& request, auto field) {
   field("image", request.image,
-        {.about = "The short form: the image of the first disk. It also gives spare disk space and "
-                  "the network default, unless the request names them"});
+        {.about = "Shorthand for the image of the first disk. It also adds spare disk space and "
+                  "the network named default, unless the request specifies them"});
   ListApiFields(static_cast<InstanceSettings&>(request), field);
   field("disk", request.disks,
-        {.about = "Required without image; with it, the further disks", .most_entries = 24});
+        {.about = "Required without image; with image, the additional disks", .most_entries = 24});
   field("network", request.interfaces, {.most_entries = kMaxInterfaces});
   field("force", request.force, {.about = "Allow less than 16 MB of memory"});
-  field("metadata", request.metadata, {.about = "tags and affinity influence the placement"},
+  field("metadata", request.metadata, {.about = "tags and affinity influence placement"},
         DescribedAs<JsonObject>());
   field("delete_after", request.delete_after_s,
         {.about = "Delete it after this many seconds; 0: never",
@@ -260,9 +260,9 @@ void ListApiFields(InstanceCreate& request, auto field) {
   field("namespace", request.name_space, {.about = "Default: your own"});
   ListApiFields(static_cast<MemberCreate&>(request), field);
   field("placed_on", request.placed_on, {.about = "The name of a node"});
-  field("lease", request.lease, {.about = "Delete it when nobody has renewed its lease for 90 s"});
+  field("lease", request.lease, {.about = "Delete it if its lease is not renewed for 90 s"});
   field("ports", request.ports,
-        {.about = "To publish", .most_entries = kMaxInterfaces * kMaxPorts});
+        {.about = "The ports to publish", .most_entries = kMaxInterfaces * kMaxPorts});
 }
 
 // Windows has drivers for these models.

@@ -48,11 +48,10 @@ struct NewInstanceRequest : InstanceCreate {
 void ListApiFields(NewInstanceRequest& request, auto field) {
   ListApiFields(static_cast<InstanceCreate&>(request), field);
   field("dry_run", request.dry_run,
-        {.about =
-             "Check all that the real call checks, and create nothing. The answer is a Placement"});
+        {.about = "Validate the request without creating anything. The response is a Placement"});
   field("password", request.password,
-        {.about = "Make a password, which cloud-init gives to the image's default user. Only the "
-                  "answer to this request shows it"});
+        {.about = "Generate a password, which cloud-init sets for the image's default user. It is "
+                  "shown only in the response to this request"});
 }
 
 struct InstanceUpdate : Update<InstanceCreate> {
@@ -68,9 +67,9 @@ struct InstanceQuery : ListQuery {
 void ListApiFields(InstanceQuery& request, auto field) {
   ListApiFields(static_cast<ListQuery&>(request), field);
   field("name", request.name,
-        {.about = "Only those of this name", .is_name = true, .keeps_empty_text = true});
+        {.about = "Only instances with this name", .is_name = true, .keeps_empty_text = true});
   field("tag", request.tag,
-        {.about = "Only those with this entry in the metadata tags", .keeps_empty_text = true});
+        {.about = "Only instances with this entry in the metadata tags", .keeps_empty_text = true});
 }
 
 struct InstanceRebuild {
@@ -84,12 +83,11 @@ struct InstanceRebuild {
 };
 
 void ListApiFields(InstanceRebuild& request, auto field) {
-  field("image", request.image, {.about = "Another base for the first disk"});
+  field("image", request.image, {.about = "A different base image for the first disk"});
   field("cpus", request.cpus, {.least = 1, .most = kMaxCpus});
   field("memory", request.memory, {.about = "MB", .least = 1, .most = kMaxMemoryMb});
-  field(
-      "dry_run", request.dry_run,
-      {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+  field("dry_run", request.dry_run,
+        {.about = "Validate the request without changing anything. The response is a Change"});
 }
 
 struct DeadlineRequest {
@@ -144,9 +142,9 @@ void ListApiFields(TicketRequest& request, auto field) {
   field("to", request.to,
         {.about = "console, screen (VNC), or tcp/PORT; tcp/PORT@NETWORK if it has several networks",
          .required = true});
-  field(
-      "take", request.take,
-      {.about = "Take the console over from its present reader, who is named by a 409 otherwise"});
+  field("take", request.take,
+        {.about =
+             "Take over the console from its current user. Without this, a 409 names that user"});
 }
 
 struct TicketView {

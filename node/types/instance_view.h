@@ -37,13 +37,12 @@ void ListApiFields(DiskView& disk, auto field) {
   field("bus", disk.bus, {});
   field("type", disk.type, {.about = "disk or cdrom"});
   field("size", disk.size_gb, {.about = "GB"});
-  field("blob_uuid", disk.blob_uuid, {.about = "The blob that the disk was made from"});
+  field("blob_uuid", disk.blob_uuid, {.about = "The blob that the disk was created from"});
   field("snapshot_ignores", disk.snapshot_ignores, {});
-  field(
-      "image", disk.image,
-      {.about =
-           "The full name of the label or upload that its base meant. A rebuild follows this name",
-       .omitted_if_unset = true});
+  field("image", disk.image,
+        {.about = "The full name of the label or upload that its base resolved to. A rebuild uses "
+                  "this name",
+         .omitted_if_unset = true});
 }
 
 /// Describes an instance as the API shows it.
@@ -102,14 +101,18 @@ void ListApiFields(InstanceView& view, auto field) {
   ListApiFields(static_cast<InstanceSettings&>(view), field);
   field("disk_spec", view.disk_spec, {.about = "The disks as requested"});
   field("disks", view.disks, {.about = "The disks as the guest sees them"});
-  field("disk_total", view.disk_total_gb, {.about = "GB that its disks count for in the quota"});
+  field("disk_total", view.disk_total_gb,
+        {.about = "The GB that its disks count against the quota"});
   field("interfaces", view.interfaces, {});
   field("machine_type", view.machine_type, {.about = "pc or q35; virt on arm64"});
   field("has_agent", view.has_agent, {.about = "Whether its config drive has the agent"});
-  field("has_password", view.has_password, {.about = "Whether a node has made a password for it"});
-  field("password", view.password,
-        {.about = "Only in the answer to the request that asked for it", .omitted_if_unset = true});
-  field("login", view.login, {.about = "Null before its start, and on nodes of older releases"});
+  field("has_password", view.has_password,
+        {.about = "Whether a node has generated a password for it"});
+  field(
+      "password", view.password,
+      {.about = "Only in the response to the request that asked for it", .omitted_if_unset = true});
+  field("login", view.login,
+        {.about = "Null before it starts, and on nodes that run older releases"});
   field("agent_state", view.agent_state,
         {.about = "ready, ready (degraded), or not ready with the reason"});
   field("agent_start_time", view.agent_start_time, {});
@@ -117,12 +120,13 @@ void ListApiFields(InstanceView& view, auto field) {
   field("node", view.node, {});
   field("power_state", view.power_state, {.about = "initial before the first start"});
   field("state", view.state, {});
-  field("status", view.status, {.about = "The state and the power state in one word, for people"});
-  field("error_message", view.error_message, {.about = "The reason for the state error"});
+  field("status", view.status,
+        {.about = "The state and the power state as one human-readable word"});
+  field("error_message", view.error_message, {.about = "Why the state is error"});
   field("delete_after", view.delete_after_s, {.about = "As in its request"});
   field("delete_at", view.delete_at,
-        {.about = "When it will be deleted, in seconds since the epoch; null: when somebody asks"});
-  field("lease", view.lease, {.about = "Whether it is deleted when nobody renews its lease"});
+        {.about = "When it will be deleted, in seconds since the epoch; null: only on request"});
+  field("lease", view.lease, {.about = "Whether it is deleted if its lease is not renewed"});
   field("console_port", view.console_port, {.about = "TCP port of the serial console"});
   field("vdi_port", view.vdi_port, {});
   field("vdi_tls_port", view.vdi_tls_port, {});
@@ -135,7 +139,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field("replaces", view.replaces,
         {.about = "The UUID that it had before its last rebuild", .omitted_if_unset = true});
   field("undo_until", view.undo_until,
-        {.about = "Until when its last rebuild can be undone, in seconds since the epoch",
+        {.about = "The deadline for undoing its last rebuild, in seconds since the epoch",
          .omitted_if_unset = true});
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",

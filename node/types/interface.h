@@ -49,17 +49,19 @@ struct InterfaceCreate {
 
 void ListApiFields(InterfaceCreate& nic, auto field) {
   field("network_uuid", nic.network,
-        {.about = "Or its name. The network default is made at its first use", .required = true});
+        {.about = "The network's UUID or name. The network named default is created on first use",
+         .required = true});
   field("address", nic.address,
-        {.about = "Default: any free one; null or none for no address",
+        {.about = "Default: any free address; null or none for no address",
          .omitted_if_unset = true,
          .null_means = kNoAddress});
   field("macaddress", nic.mac, {});
   field("model", nic.model,
         {.about = "virtio, e1000, e1000e, rtl8139, ne2k_pci, pcnet or vmxnet3"});
-  field("float", nic.floating, {.about = "Also give it a floating address"});
+  field("float", nic.floating, {.about = "Also assign a floating address"});
   field("open_ports", nic.open_ports,
-        {.about = "Of the floating address. Default: those that are open now, or else all",
+        {.about = "The ports to open on the floating address. Default: those that are open now, or "
+                  "else all",
          .least = 1,
          .most = kLastPort,
          .most_entries = kMaxPorts});
@@ -79,10 +81,10 @@ struct PublishedPort {
 };
 
 void ListApiFields(PublishedPort& port, auto field) {
-  field("port", port.port, {.about = "That others use"});
-  field("to", port.to, {.about = "That of the instance"});
+  field("port", port.port, {.about = "The external port"});
+  field("to", port.to, {.about = "The port on the instance"});
   field("public", port.is_public,
-        {.about = "Each node answers it at its own address", .omitted_if_unset = true});
+        {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
 }
 
 /// Tells where a node answers public ports.
@@ -112,11 +114,11 @@ struct PortCreate {
 
 void ListApiFields(PortCreate& port, auto field) {
   field("port", port.port,
-        {.about = "That others use", .required = true, .least = 1, .most = kLastPort});
+        {.about = "The external port", .required = true, .least = 1, .most = kLastPort});
   field("to", port.to,
-        {.about = "That of the instance; default: the same", .least = 1, .most = kLastPort});
+        {.about = "The port on the instance; default: the same", .least = 1, .most = kLastPort});
   field("public", port.is_public,
-        {.about = "Let each node answer it at its own address", .omitted_if_unset = true});
+        {.about = "Have each node forward it from its own address", .omitted_if_unset = true});
 }
 
 struct InstancePortCreate : PortCreate {
@@ -128,7 +130,8 @@ struct InstancePortCreate : PortCreate {
 
 void ListApiFields(InstancePortCreate& port, auto field) {
   ListApiFields(static_cast<PortCreate&>(port), field);
-  field("network", port.network, {.about = "Of the interface; default: the first one with NAT"});
+  field("network", port.network,
+        {.about = "The network of the interface; default: the first one with NAT"});
 }
 
 struct InterfaceView {
@@ -165,7 +168,8 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("order", nic.order, {});
   field("model", nic.model, {});
   field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});
-  field("open_ports", nic.open_ports, {.about = "That are open at it; null: all"});
+  field("open_ports", nic.open_ports,
+        {.about = "The open ports of the floating address; null: all"});
   field("published", nic.published, {});
   field("state", nic.state, {});
   field("metadata", nic.metadata, {}, DescribedAs<MetadataView>());

@@ -43,7 +43,7 @@ Result<std::int64_t> ReadInteger(const json& value, const std::string& name, std
   const auto number = ReadWholeNumber(value);
   if (!number) return WrongField(name, "is not a whole number");
   if (*number < least || *number > most) {
-    return WrongField(name, "is {}, and must be from {} to {}", *number, least, most);
+    return WrongField(name, "is {}, but must be between {} and {}", *number, least, most);
   }
   return *number;
 }
@@ -52,7 +52,7 @@ Result<bool> ReadFlag(const json& value, const std::string& name) {
   if (value.is_boolean()) return value.get<bool>();
   if (value == "true" || value == "True") return true;
   if (value == "false" || value == "False" || value == json("")) return false;
-  return WrongField(name, "is neither true nor false");
+  return WrongField(name, "must be true or false");
 }
 
 Result<void> CheckInstanceName(const std::string& text, const std::string& name) {
@@ -67,9 +67,9 @@ Result<void> CheckInstanceName(const std::string& text, const std::string& name)
 }
 
 tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed) {
-  if (allowed.size() == 2) return WrongField(name, "is neither {} nor {}", allowed[0], allowed[1]);
-  return WrongField(name, "is none of {} and {}",
-                    fmt::join(allowed.first(allowed.size() - 1), ", "), allowed.back());
+  if (allowed.size() == 2) return WrongField(name, "must be {} or {}", allowed[0], allowed[1]);
+  return WrongField(name, "must be {} or {}", fmt::join(allowed.first(allowed.size() - 1), ", "),
+                    allowed.back());
 }
 
 const json* FindField(const json& object, const char* key, const FieldRules& rules, bool is_text) {

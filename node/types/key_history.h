@@ -41,8 +41,8 @@ void ListApiFields(KeyView& view, auto field) {
   field("name", view.name, {});
   field("read_only", view.read_only, {});
   field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
-  field("set_at", view.set_at, {.about = "When it got its secret, in seconds since the epoch"});
-  field("set_by", view.set_by, {.about = "Null if an older release has set it"});
+  field("set_at", view.set_at, {.about = "When its secret was set, in seconds since the epoch"});
+  field("set_by", view.set_by, {.about = "Null if it was set by an older release"});
   field("last_used_at", view.last_used_at,
         {.about = "Seconds since the epoch, up to an hour behind; null: no use is recorded"});
 }
@@ -69,11 +69,13 @@ struct KeyGrantsView {
 };
 
 void ListApiFields(KeyGrantsView& view, auto field) {
-  field("keys", view.keys,
-        {.about = "Those that the key has set, also indirectly, in namespaces that you manage"});
+  field(
+      "keys", view.keys,
+      {.about = "The keys set by this key, directly or indirectly, in namespaces that you manage"});
   field("trusts", view.trusts, {.about = "Likewise"});
-  field("untraced_keys", view.untraced_keys,
-        {.about = "The other keys of its namespace without set_by, which it may have set"});
+  field(
+      "untraced_keys", view.untraced_keys,
+      {.about = "Other keys in its namespace that have no set_by, and so may have been set by it"});
 }
 
 }  // namespace sf

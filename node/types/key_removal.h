@@ -19,7 +19,7 @@ struct KeyRemovalRequest {
 
 void ListApiFields(KeyRemovalRequest& request, auto field) {
   field("ssh_key", request.ssh_key,
-        {.about = "Public keys, one a line. Their comments do not matter", .required = true});
+        {.about = "Public keys, one per line. Comments are ignored", .required = true});
 }
 
 struct KeyRemovalView {
@@ -34,8 +34,8 @@ void ListApiFields(KeyRemovalView& view, auto field) {
   field("was_in_settings", view.was_in_settings,
         {.about = "Whether the ssh_key of the instance had one of the keys"});
   field("operation_uuid", view.operation_uuid,
-        {.about = "Of the agent operation, which prints the files that it has changed; null if "
-                  "the agent is not ready, so that the guest keeps the keys"});
+        {.about = "The UUID of the agent operation, which prints the files that it changed; null "
+                  "if the agent is not ready, in which case the guest keeps the keys"});
 }
 
 }  // namespace sf

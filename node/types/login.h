@@ -43,11 +43,14 @@ struct LoginView {
 
 void ListApiFields(LoginView& login, auto field) {
   field("user", login.user, {.about = "The account for SSH and the console"});
-  field("host_keys", login.host_keys, {.about = "Of its SSH server, like ssh-ed25519 AAAA…"});
-  field("boot", login.boot,
-        {.about = "How far this boot is; unknown while the guest has given no sign, or is off"});
+  field("host_keys", login.host_keys,
+        {.about = "The host keys of its SSH server, like ssh-ed25519 AAAA…"});
+  field(
+      "boot", login.boot,
+      {.about = "Boot progress; unknown if the guest has reported nothing yet or is powered off"});
   field("from_agent", login.from_agent,
-        {.about = "Whether the agent of the config drive has reported this, and not the console"});
+        {.about = "Whether this was reported by the config drive's agent rather than read from the "
+                  "console"});
 }
 
 // Guests are not trusted, and what they report ends up in commands and in files of ssh.

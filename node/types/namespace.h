@@ -32,9 +32,9 @@ void ListApiFields(LoginRequest& request, auto field) {
   field("namespace", request.name_space,
         {.about = "Required, except on the local socket", .is_name = true});
   field("key", request.key, {.about = "Likewise"});
-  field(
-      "session", request.session,
-      {.about = "The token lasts ten hours instead of 15 minutes, for a client that keeps no key"});
+  field("session", request.session,
+        {.about = "Issue a token that is valid for ten hours instead of 15 minutes, for a client "
+                  "that does not store the key"});
 }
 
 struct SessionView {
@@ -62,14 +62,13 @@ void ListApiFields(SessionView& view, auto field) {
   field("expires_in", view.expires_in, {.about = "In seconds"});
   field("nodes", view.nodes, {.about = "The URLs of all nodes that are up"});
   field("idempotency_key", view.idempotency_key,
-        {.about = "This node obeys the header Idempotency-Key"});
-  field(
-      "reasons", view.reasons,
-      {.about =
-           "This node gives errors a reason, makes the network default, and has PUT and /dry-run"});
+        {.about = "This node supports the Idempotency-Key header"});
+  field("reasons", view.reasons,
+        {.about = "This node includes a reason in errors, creates the network named default, and "
+                  "supports PUT and /dry-run"});
   field("key_name", view.key_name, {});
-  field("read_only", view.read_only, {.about = "The key can change nothing"});
-  field("manages_keys", view.manages_keys, {.about = "The key can make and delete keys"});
+  field("read_only", view.read_only, {.about = "The key is read-only"});
+  field("manages_keys", view.manages_keys, {.about = "The key can create and delete keys"});
   field("has_budget", view.has_budget, {.about = "The namespace can have children"});
 }
 
@@ -125,29 +124,31 @@ void ListApiFields(NamespaceView& view, auto field) {
   field("name", view.name, {});
   field("state", view.state, {.one_of = NamespaceView::kStateValues});
   field("keys", view.keys, {.about = "The names of its keys"});
-  field("lesser_keys", view.lesser_keys, {.about = "Those of its keys that may do less, by name"});
+  field("lesser_keys", view.lesser_keys, {.about = "Its restricted keys, by name"});
   field("keys_created_at", view.keys_created_at,
-        {.about = "Seconds since the epoch, by name. Keys of older releases have no entry",
+        {.about = "Seconds since the epoch, by key name. Keys from older releases have no entry",
          .omitted_if_unset = true});
   field("trust", view.trust, {});
-  field("limits", view.limits, {.about = "What it may take, by resource; no entry: no limit"});
+  field("limits", view.limits, {.about = "Its quota, by resource; no entry: no limit"});
   field("reach", view.reach,
-        {.about = "The most that its networks may reach outside; null: everything"},
+        {.about = "The external destinations that its networks may reach; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("public_ports", view.public_ports,
         {.about = "The ports that it may make public; system may use all that the nodes offer"});
   field("used", view.used,
-        {.about = "What it takes now; only when one namespace is asked for or changed",
+        {.about = "Its current usage; only when a single namespace is read or changed",
          .omitted_if_unset = true});
-  field("parent", view.parent, {.about = "The namespace whose child it is"});
+  field("parent", view.parent, {.about = "Its parent namespace"});
   field("budget", view.budget,
-        {.about = "For the quotas of its children together; null: it can have no children"});
-  field("effective_budget", view.effective_budget,
-        {.about = "The budget, and its own limits where that has none; only beside used",
-         .omitted_if_unset = true});
+        {.about = "The limit on the sum of its children's quotas; null: it cannot have children"});
+  field(
+      "effective_budget", view.effective_budget,
+      {.about =
+           "The budget, with its own quota where the budget sets no limit; only present with used",
+       .omitted_if_unset = true});
   field("assigned", view.assigned,
-        {.about = "What its children count for, each with the larger of its quota and its use; "
-                  "only beside used",
+        {.about = "The total assigned to its children, each counted at the larger of its quota and "
+                  "its usage; only present with used",
          .omitted_if_unset = true});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
   field("version", view.version, {});
@@ -163,9 +164,9 @@ struct KeyRights {
 void ListApiFields(KeyRights& request, auto field) {
   field("read_only", request.read_only, {});
   field("expires_in", request.expires_in,
-        {.about = "The seconds after which it ends", .least = 1, .most = kLongestKeySeconds});
+        {.about = "Seconds until it expires", .least = 1, .most = kLongestKeySeconds});
   field("expiry", request.expiry,
-        {.about = "The time at which it ends, in seconds since 1970; instead of expires_in"},
+        {.about = "When it expires, in seconds since 1970; an alternative to expires_in"},
         DescribedAs<double>());
 }
 
@@ -192,7 +193,7 @@ void ListApiFields(NamedKeyRequest& request, auto field) {
 }
 
 inline constexpr FieldRules kParentField = {
-    .about = "Make a new namespace the child of this one. Default: your own, except for system",
+    .about = "The parent of a new namespace. Default: your own, except for system",
     .is_name = true};
 
 struct NamespaceCreate : KeyRights {
@@ -232,7 +233,7 @@ void ListApiFields(Amounts& request, auto field) {
          .most = kLargestLimit});
   field("instances", request.instances, {.least = 0, .most = kLargestLimit});
   field("addresses", request.addresses,
-        {.about = "Floating and routed ones", .least = 0, .most = kLargestLimit});
+        {.about = "Floating and routed addresses", .least = 0, .most = kLargestLimit});
   field("networks", request.networks, {.least = 0, .most = kLargestLimit});
 }
 
@@ -295,11 +296,11 @@ struct InvitationRequest : KeyRights {
 void ListApiFields(InvitationRequest& request, auto field) {
   ListApiFields(static_cast<KeyRights&>(request), field);
   field("key_name", request.key_name,
-        {.about = "Default: invited- and some digits. A key of this name is replaced, and keeps "
-                  "its rights unless they are given"});
-  field(
-      "limits", request.limits,
-      {.about = "The quota of a new namespace. With this field, a namespace that exists is a 409"});
+        {.about = "Default: invited- and some digits. An existing key with this name is replaced, "
+                  "and keeps its permissions unless they are specified"});
+  field("limits", request.limits,
+        {.about =
+             "The quota of a new namespace. With this field, an existing namespace returns 409"});
   field("parent", request.parent, kParentField);
 }
 
@@ -319,7 +320,7 @@ struct InvitationView {
 void ListApiFields(InvitationView& view, auto field) {
   field("namespace", view.name_space, {});
   field("key_name", view.key_name, {});
-  field("key", view.key, {.about = "Only this answer shows it"});
+  field("key", view.key, {.about = "Shown only in this response"});
   field("read_only", view.read_only, {});
   field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
   field("public_url", view.public_url,
@@ -333,10 +334,9 @@ struct CleanRequest : DeleteAllRequest {
 
 void ListApiFields(CleanRequest& request, auto field) {
   ListApiFields(static_cast<DeleteAllRequest&>(request), field);
-  field(
-      "with_namespace", request.with_namespace,
-      {.about =
-           "Delete the namespace, too, as soon as it is empty; for administrators and its parent"});
+  field("with_namespace", request.with_namespace,
+        {.about =
+             "Also delete the namespace once it is empty; only for administrators and its parent"});
   field("children", request.children, {.about = "Do the same to the children of the namespace"});
 }
 
@@ -351,11 +351,11 @@ struct CleanView {
 };
 
 void ListApiFields(CleanView& view, auto field) {
-  field("instances", view.instances, {.about = "The UUIDs of those that are being deleted"});
+  field("instances", view.instances, {.about = "The UUIDs of the instances being deleted"});
   field("networks", view.networks, {.about = "Each is deleted with the last of its instances"});
   field("artifacts", view.artifacts, {});
   field("namespace_deleted", view.namespace_deleted,
-        {.about = "With with_namespace, repeat the call until this is true"});
+        {.about = "With with_namespace, repeat the request until this is true"});
 }
 
 }  // namespace sf

@@ -59,28 +59,29 @@ struct NetworkSettings {
 };
 
 void ListApiFields(NetworkSettings& network, auto field) {
-  field(
-      "name", network.name,
-      {.about =
-           "Any text without control characters that is not a UUID; blanks at the end are removed",
-       .required = true});
-  field("netblock", network.netblock,
-        {.about = "CIDR, from /8 to /29. A request with a new name may say auto, for a /24 that "
-                  "the namespace does not use",
+  field("name", network.name,
+        {.about =
+             "Any text without control characters that is not a UUID; trailing spaces are removed",
          .required = true});
+  field(
+      "netblock", network.netblock,
+      {.about =
+           "CIDR, from /8 to /29. For a new name, auto picks a /24 that the namespace does not use",
+       .required = true});
   field("provide_dhcp", network.provide_dhcp, {});
   field("provide_nat", network.provide_nat, {});
-  field("provide_dns", network.provide_dns, {.about = "Records and a list in reach switch it on"});
+  field("provide_dns", network.provide_dns,
+        {.about = "Enabled automatically by DNS records or a reach list"});
   field("reach", network.reach,
-        {.about = "Netblocks and names that guests may reach outside; null: everything"},
+        {.about = "External netblocks and names that guests may reach; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("any_address", network.any_address,
         {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
   field("ipv6", network.ipv6,
         {.about = "Guests get a private IPv6 address, too", .omitted_if_unset = true});
   field("bridge", network.bridge,
-        {.about = "Guests join this bridge of the nodes, and so its LAN. Only for administrators. "
-                  "provide_dhcp and provide_nat are then false",
+        {.about = "Attach guests to this bridge on the nodes, and thus to its LAN. Administrators "
+                  "only. provide_dhcp and provide_nat are then false",
          .omitted_if_unset = true});
   field("range", network.range,
         {.about = "With bridge: the addresses that the cluster may use, as FIRST-LAST",
@@ -106,7 +107,7 @@ struct NetworkCreate : NetworkSettings {
 void ListApiFields(NetworkCreate& request, auto field) {
   ListApiFields(static_cast<NetworkSettings&>(request), field);
   field("namespace", request.name_space, {.about = "Default: your own"});
-  field("dns", request.dns, {.about = "Names besides those of its guests"});
+  field("dns", request.dns, {.about = "DNS records in addition to the names of its guests"});
 }
 
 struct NetworkView : NetworkSettings {
@@ -139,13 +140,14 @@ void ListApiFields(NetworkView& view, auto field) {
   field("reachable", view.reachable, {.about = "The part of reach that the namespace allows"},
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("floating_gateway", view.floating_gateway,
-        {.about = "The address from which its instances reach the outside"});
+        {.about = "The source address of its instances' outgoing traffic"});
   field("vxid", view.vxid, {.about = "Its VNI"});
   field("state", view.state, {});
   field("version", view.version, {.about = "Increases with each change"});
-  field("waits_for", view.waits_for,
-        {.about = "In delete-wait, of a single network: the names of the instances that use it",
-         .omitted_if_unset = true});
+  field(
+      "waits_for", view.waits_for,
+      {.about = "The names of the instances that use it; only for a single network in delete-wait",
+       .omitted_if_unset = true});
 }
 
 /// Returns the request for the network kDefaultNetwork.

@@ -29,7 +29,8 @@ struct DeleteNetworksRequest : DeleteAllRequest {
 void ListApiFields(DeleteNetworksRequest& request, auto field) {
   ListApiFields(static_cast<DeleteAllRequest&>(request), field);
   field("clean_wait", request.clean_wait,
-        {.about = "Delete networks in use with their last interface; without this they are 403"});
+        {.about = "Delete networks that are in use once their last interface is deleted; without "
+                  "this, they return 403"});
 }
 
 struct ReachRequest {
@@ -40,7 +41,7 @@ struct ReachRequest {
 
 void ListApiFields(ReachRequest& request, auto field) {
   field("reach", request.reach,
-        {.about = "Netblocks, and names with all names below them; null: everything",
+        {.about = "Netblocks, and names including their subdomains; null: everything",
          .required = true,
          .keeps_null = true},
         DescribedAs<std::optional<std::vector<std::string>>>());
@@ -91,7 +92,7 @@ struct PingView {
 };
 
 void ListApiFields(PingView& view, auto field) {
-  field("stdout", view.output, {.about = "Its lines"});
+  field("stdout", view.output, {.about = "The lines of output"});
   field("stderr", view.errors, {});
 }
 

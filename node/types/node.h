@@ -32,7 +32,7 @@ void ListApiFields(RoomView& view, auto field) {
 struct EvidenceView {
   static constexpr std::string_view kSchema = "Evidence";
   static constexpr std::string_view kExample = R"({"witness": "n1", "found": "silent",
-          "paths": "UDP, its helpers' and TCP had no answer"})";
+          "paths": "no response to direct or indirect UDP probes, or to TCP"})";
   static constexpr std::array<std::string_view, 3> kFoundValues = {"silent", "frozen", "gone"};
 
   std::string witness = {};
@@ -55,7 +55,7 @@ struct GossipView {
           "limit": {"cpus": 32, "memory_mb": 47104, "disk_gb": 900}, "used": {"cpus": 2,
           "memory_mb": 2048, "disk_gb": 40}, "instances": 1, "suspected_at": 1699999999.5,
           "evidence": [{"witness": "n1", "found": "silent",
-          "paths": "UDP, its helpers' and TCP had no answer"}]})";
+          "paths": "no response to direct or indirect UDP probes, or to TCP"}]})";
   static constexpr std::array<std::string_view, 5> kStateValues = {"alive", "suspect",
                                                                    "unreachable", "dead", "left"};
 
@@ -93,13 +93,13 @@ void ListApiFields(GossipView& view, auto field) {
   field("ready_to_serve", view.ready_to_serve, {});
   field("release", view.release, {});
   field("api_port", view.api_port, {});
-  field("api_tls", view.api_tls, {.about = "Whether its API speaks HTTPS"});
+  field("api_tls", view.api_tls, {.about = "Whether its API uses HTTPS"});
   field("round_trip_ms", view.round_trip_ms, {});
   field("limit", view.limit, {});
   field("used", view.used, {});
   field("instances", view.instances, {.about = "Number of instances"});
   field("suspected_at", view.suspected_at, {});
-  field("evidence", view.evidence, {.about = "The members that get no answer from it"});
+  field("evidence", view.evidence, {.about = "The members that get no response from it"});
 }
 
 struct NodeView {
@@ -140,26 +140,27 @@ struct NodeView {
 
 void ListApiFields(NodeView& view, auto field) {
   field("name", view.name, {});
-  field("uuid", view.uuid, {.about = "May stand for the name in a path"});
+  field("uuid", view.uuid, {.about = "Can be used instead of the name in a path"});
   field("ip", view.ip, {});
   field("fqdn", view.fqdn, {});
   field("zone", view.zone, {});
   field("is_database_node", view.is_database_node,
-        {.about = "Has a copy of the database that sf-node setup made"});
+        {.about = "Has a replica of the database that sf-node setup created"});
   field("state", view.state, {.one_of = NodeView::kStateValues});
   field("lastseen", view.lastseen, {});
-  field("version", view.version, {.about = "Of the API"});
+  field("version", view.version, {.about = "The API version"});
   field("release", view.release, {});
   field("is_hypervisor", view.is_hypervisor, {});
-  field("is_network_node", view.is_network_node, {.about = "Serves the networks"});
+  field("is_network_node", view.is_network_node, {.about = "Runs the network services"});
   field("is_etcd_master", view.is_etcd_master, {.about = "false"});
   field("is_eventlog_node", view.is_eventlog_node, {.about = "false"});
   field("is_cluster_maintainer", view.is_cluster_maintainer, {.about = "false"});
-  field("limit", view.limit, {.about = "What it offers"});
+  field("limit", view.limit, {.about = "Its capacity"});
   field("used", view.used, {});
   field("gossip", view.gossip, {});
   field("drained", view.drained, {.about = "Gets no new instances"});
-  field("architecture", view.architecture, {.about = "Of its guests: amd64 or arm64"});
+  field("architecture", view.architecture,
+        {.about = "The architecture of its guests: amd64 or arm64"});
   field("virt_type", view.virt_type,
         {.about = "kvm, or qemu if the node emulates its guests. Empty if it is unknown"});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
@@ -201,9 +202,10 @@ void ListApiFields(JoinRequest& request, auto field) {
         {.about = "The part of the token before the @", .required = true});
   field("name", request.name, {.required = true});
   field("address", request.address, {.required = true});
-  field("architecture", request.architecture, {.about = "Of its guests: amd64 (default) or arm64"});
+  field("architecture", request.architecture,
+        {.about = "The architecture of its guests: amd64 (default) or arm64"});
   field("schema", request.schema,
-        {.about = "The newest schema of the database that the machine knows",
+        {.about = "The newest database schema that the machine supports",
          .least = 0,
          .most = INT32_MAX});
 }
@@ -222,12 +224,12 @@ struct ClientView {
 void ListApiFields(ClientView& view, auto field) {
   field("architecture", view.architecture, {.about = "As Debian names it: amd64 or arm64"});
   field("oldest_system", view.oldest_system,
-        {.about = "The system that has built it. It also runs on later ones."});
+        {.about = "The system that it was built on. It also runs on later ones."});
   field("public_key", view.public_key,
         {.about =
              "For curl --pinnedpubkey. Null without HTTPS, behind a proxy, and at a public name."});
   field("fingerprint", view.fingerprint,
-        {.about = "For sf login --fingerprint. Null as well without API_TLS_CA."});
+        {.about = "For sf login --fingerprint. Also null without API_TLS_CA."});
 }
 
 }  // namespace sf

@@ -26,7 +26,7 @@ struct StrandedFileView {
 
 void ListApiFields(StrandedFileView& view, auto field) {
   field("blob_uuid", view.blob_uuid, {});
-  field("name", view.name, {.about = "The URL of an artifact that has it, or its own"});
+  field("name", view.name, {.about = "The URL of an artifact that uses it, or its own URL"});
   field("size", view.size, {.about = "Bytes"});
   field("last_copy", view.last_copy, {.about = "False if another drained node has it"});
   field("verifying", view.verifying, {.about = "Another node has yet to verify its replica"});
@@ -42,7 +42,7 @@ struct NodeContentsView {
 
 void ListApiFields(NodeContentsView& view, auto field) {
   field("instances", view.instances, {});
-  field("files", view.files, {.about = "Those in use that no other undrained node has verified"});
+  field("files", view.files, {.about = "Files in use that no other undrained node has verified"});
 }
 
 struct NodeDeletion {
@@ -53,7 +53,7 @@ struct NodeDeletion {
 
 void ListApiFields(NodeDeletion& request, auto field) {
   field("force", request.force,
-        {.about = "Delete it although it has the last copy of a file. A lost node needs no force"});
+        {.about = "Delete it even if it has the last copy of a file. Not needed for a lost node"});
 }
 
 }  // namespace sf

@@ -25,7 +25,7 @@ void ListApiFields(PublishRequest& request, auto field) {
   field("port", request.port,
         {.about = "Outside", .required = true, .least = 1, .most = kLastPort});
   field("to", request.to,
-        {.about = "That of the instances (default: the same)", .least = 1, .most = kLastPort});
+        {.about = "The port on the instances (default: the same)", .least = 1, .most = kLastPort});
 }
 
 struct InstancePublishRequest : PublishRequest {
@@ -36,7 +36,8 @@ struct InstancePublishRequest : PublishRequest {
 
 void ListApiFields(InstancePublishRequest& request, auto field) {
   ListApiFields(static_cast<PublishRequest&>(request), field);
-  field("network", request.network, {.about = "Of the interface; default: the first one with NAT"});
+  field("network", request.network,
+        {.about = "The network of the interface; default: the first one with NAT"});
 }
 
 struct PortView {
@@ -51,11 +52,11 @@ struct PortView {
 };
 
 void ListApiFields(PortView& view, auto field) {
-  field("address", view.address, {.about = "Where others reach it"});
+  field("address", view.address, {.about = "The address at which it is published"});
   field("port", view.port, {});
-  field("to", view.to, {.about = "The port of the instance"});
+  field("to", view.to, {.about = "The port on the instance"});
   field("public", view.is_public,
-        {.about = "Each node answers it at its own address", .omitted_if_unset = true});
+        {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
   field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
 }
 
@@ -84,8 +85,8 @@ struct FloatRequest {
 
 void ListApiFields(FloatRequest& request, auto field) {
   field("ports", request.ports,
-        {.about = "Only these let connections in, with TCP and UDP; all: all of them. Default: as "
-                  "before, or all."},
+        {.about = "Only these ports accept connections, over TCP and UDP; all: every port. "
+                  "Default: unchanged, or all."},
         DescribedAs<std::variant<std::vector<int>, std::string>>());
 }
 

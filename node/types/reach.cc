@@ -45,7 +45,7 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
   if (list.is_null()) return Reach();
   if (!list.is_array() || list.size() > kMostEntries ||
       !std::ranges::all_of(list, &nlohmann::json::is_string))
-    return Fail(Code::kInvalid, "reach must be null, or a list of up to {} texts", kMostEntries);
+    return Fail(Code::kInvalid, "reach must be null or a list of up to {} strings", kMostEntries);
   std::set<std::string> entries;
   for (const std::string typed : list) {
     std::string entry = Lowered(Trimmed(typed));
@@ -53,16 +53,16 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
     if (entry.ends_with('.')) entry.pop_back();
     if (entry == "all")
       return Fail(Code::kInvalid,
-                  "reach: 'all' cannot be part of a list; to allow all, give no list");
+                  "reach: 'all' cannot be part of a list; to allow everything, omit the list");
     if (IpAddress::Parse(entry)) entry += "/32";
     if (Ipv6Address::Parse(entry)) entry += "/128";
     if (const auto block = Ipv6Netblock::Parse(entry)) {
       entry = ToString(*block);
     } else if (!IsHostName(entry) && !Netblock::Parse(entry)) {
-      return Fail(
-          Code::kInvalid,
-          "reach: '{:.80}' is neither a name like example.com, nor a netblock like 192.0.2.0/24",
-          typed);
+      return Fail(Code::kInvalid,
+                  "reach: invalid entry '{:.80}': expected a name like example.com or a netblock "
+                  "like 192.0.2.0/24",
+                  typed);
     }
     entries.insert(entry);
   }

@@ -52,14 +52,14 @@ struct SnapshotDiskView {
 void ListApiFields(SnapshotDiskView& disk, auto field) {
   field("device", disk.device, {});
   field("blob_uuid", disk.blob_uuid, {});
-  field("disk_size", disk.disk_size, {.about = "As the guest sees it, in bytes"});
+  field("disk_size", disk.disk_size, {.about = "The disk size that the guest sees, in bytes"});
 }
 
 inline constexpr char kAboutFlushed[] =
-    "False if the guest ran and did not flush its file systems, so that its last writes may be "
-    "missing; null if that is not known";
+    "False if the guest was running and did not flush its file systems, so that its latest writes "
+    "may be missing; null if unknown";
 inline constexpr char kNotFlushed[] =
-    "may lack the last writes, because no agent has flushed the guest's file systems";
+    "may be missing recent writes, because no agent flushed the guest's file systems";
 
 struct NamedSnapshotQuery : ListScope {
   std::optional<std::string> instance = {};
@@ -68,7 +68,7 @@ struct NamedSnapshotQuery : ListScope {
 void ListApiFields(NamedSnapshotQuery& request, auto field) {
   ListApiFields(static_cast<ListScope&>(request), field);
   field("instance", request.instance,
-        {.about = "Only those of the instance with this name or UUID, which may be deleted"});
+        {.about = "Only snapshots of the instance with this name or UUID, even if it is deleted"});
 }
 
 struct NamedSnapshotView {
@@ -101,25 +101,27 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
   field("name", view.name, {});
   field("artifact_uuid", view.artifact_uuid,
         {.about = "sf://snapshot/UUID is an image with the first disk"});
-  field("instance_uuid", view.instance_uuid, {.about = "The UUID that the instance had then"});
+  field("instance_uuid", view.instance_uuid,
+        {.about = "The UUID that the instance had at the time"});
   field("state", view.state, {});
   field("error_message", view.error_message, {});
   field("created_at", view.created_at, {.about = "In seconds since the epoch"});
-  field("size", view.size, {.about = "The bytes that count for the quota"});
+  field("size", view.size, {.about = "The bytes that count against the quota"});
   field("disks", view.disks, {.about = "Empty until it is created"});
   field("has_nvram", view.has_nvram, {.about = "Whether it has the UEFI variables"});
   field("has_tpm", view.has_tpm, {});
   field("has_run_since", view.has_run_since,
-        {.about = "False if the instance was off, and has stayed off"});
-  field("copied_bytes", view.copied_bytes, {.about = "The progress while the disks are copied"});
-  field("total_bytes", view.total_bytes, {.about = "The end of that progress; 0 if unknown"});
+        {.about = "False if the instance was powered off and has not run since"});
+  field("copied_bytes", view.copied_bytes, {.about = "The bytes copied so far"});
+  field("total_bytes", view.total_bytes, {.about = "The total bytes to copy; 0 if unknown"});
   field("instance_name", view.instance_name, {});
   field("namespace", view.name_space, {});
   field("current_instance_uuid", view.current_instance_uuid,
         {.about = "The UUID that the instance has now; null if it is deleted"});
   field("flushed", view.flushed, {.about = kAboutFlushed});
   field("transfer", view.transfer,
-        {.about = "The last reported progress of a disk between two nodes, as for a restore"});
+        {.about = "The last reported progress of a disk transfer between two nodes, such as for a "
+                  "restore"});
 }
 
 struct InstanceUndo {
@@ -131,9 +133,8 @@ struct InstanceUndo {
 };
 
 void ListApiFields(InstanceUndo& request, auto field) {
-  field(
-      "dry_run", request.dry_run,
-      {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+  field("dry_run", request.dry_run,
+        {.about = "Validate the request without changing anything. The response is a Change"});
 }
 
 /// An instance that is made from a snapshot may differ in these settings.
@@ -149,7 +150,7 @@ void ListApiFields(RestoreOverrides& request, auto field) {
   field("memory", request.memory_mb,
         {.about = "In MB; default: unchanged", .least = kLeastMemoryMb, .most = kMaxMemoryMb});
   field("disk_size", request.disk_size_gb,
-        {.about = "Of the first disk, in GB; default: as in the snapshot",
+        {.about = "The size of the first disk, in GB; default: as in the snapshot",
          .least = 1,
          .most = kMaxDiskGb});
   field("placed_on", request.placed_on, {.about = "The name of a node"});
@@ -165,11 +166,10 @@ struct InstanceRestore : RestoreOverrides {
 };
 
 void ListApiFields(InstanceRestore& request, auto field) {
-  field("snapshot", request.snapshot, {.about = "Its name", .required = true});
+  field("snapshot", request.snapshot, {.about = "The snapshot's name", .required = true});
   ListApiFields(static_cast<RestoreOverrides&>(request), field);
-  field(
-      "dry_run", request.dry_run,
-      {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+  field("dry_run", request.dry_run,
+        {.about = "Validate the request without changing anything. The response is a Change"});
 }
 
 struct SnapshotRestore : RestoreOverrides {
@@ -185,12 +185,11 @@ struct SnapshotRestore : RestoreOverrides {
 
 void ListApiFields(SnapshotRestore& request, auto field) {
   field("replace", request.replace, {.about = "Allow the restore if the instance exists"});
-  field("name", request.name, {.about = "Another name for an instance that was deleted"});
-  field("stopped", request.stopped, {.about = "Leave the instance switched off"});
+  field("name", request.name, {.about = "A new name for an instance that was deleted"});
+  field("stopped", request.stopped, {.about = "Leave the instance powered off"});
   ListApiFields(static_cast<RestoreOverrides&>(request), field);
-  field(
-      "dry_run", request.dry_run,
-      {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+  field("dry_run", request.dry_run,
+        {.about = "Validate the request without changing anything. The response is a Change"});
 }
 
 struct SnapshotClone : RestoreOverrides {
@@ -205,9 +204,9 @@ struct SnapshotClone : RestoreOverrides {
 };
 
 void ListApiFields(SnapshotClone& request, auto field) {
-  field("name", request.name, {.about = "Of the new instance", .required = true});
-  field("ssh_key", request.ssh_key, {.about = "Public keys besides those of the source"});
-  field("password", request.password, {.about = "Make a new password, and return it once"});
+  field("name", request.name, {.about = "The name of the new instance", .required = true});
+  field("ssh_key", request.ssh_key, {.about = "Public keys in addition to those of the source"});
+  field("password", request.password, {.about = "Generate a new password, and return it once"});
   field("network", request.interfaces,
         {.about = "Default: the networks of the source", .most_entries = kMaxInterfaces});
   field("delete_after", request.delete_after_s,

@@ -87,7 +87,7 @@ struct HealthView {
 };
 
 void ListApiFields(HealthView& view, auto field) {
-  field("problems", view.problems, {.about = "By the names of alerts"});
+  field("problems", view.problems, {.about = "Keyed by alert name"});
   field("figures", view.figures, {}, DescribedAs<std::map<std::string, std::optional<double>>>());
   field("notices", view.notices, {.about = "Only for other nodes", .omitted_if_unset = true});
   field("lossy_peers", view.lossy_peers,
@@ -110,7 +110,7 @@ void ListApiFields(NodeStatus& view, auto field) {
 struct ProblemView {
   static constexpr std::string_view kSchema = "Problem";
   static constexpr std::string_view kExample =
-      R"({"name": "NodeSilent", "causes": ["n3: it is silent"],
+      R"({"name": "NodeSilent", "causes": ["n3: not responding"],
           "remedy": "Start the machine or its daemon."})";
 
   std::string name = {};
@@ -119,7 +119,7 @@ struct ProblemView {
 };
 
 void ListApiFields(ProblemView& view, auto field) {
-  field("name", view.name, {.about = "That of an alert in alerts.yml"});
+  field("name", view.name, {.about = "The name of an alert in alerts.yml"});
   field("causes", view.causes, {});
   field("remedy", view.remedy, {});
 }
@@ -148,9 +148,9 @@ void ListApiFields(StatusView& view, auto field) {
   field("used", view.used, {.omitted_if_unset = true});
   field("nodes", view.nodes, {.about = "Only for administrators", .omitted_if_unset = true});
   field("own_database", view.own_database,
-        {.about = "Whether setup has made the database", .omitted_if_unset = true});
+        {.about = "Whether sf-node setup created the database", .omitted_if_unset = true});
   field("saved_at", view.saved_at,
-        {.about = "The time of the last complete backup to a folder; 0: never",
+        {.about = "The time of the last complete backup to a directory; 0: never",
          .omitted_if_unset = true});
 }
 

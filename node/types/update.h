@@ -17,8 +17,7 @@ void ListApiFields(Update<Create>& request, auto field) {
   ListApiFields(static_cast<Create&>(request), field);
   field("replace", request.replace,
         {.about = "Allow a change that replaces the object or deletes disks"});
-  field("dry_run", request.dry_run,
-        {.about = "Check all that the real call checks, and change nothing"});
+  field("dry_run", request.dry_run, {.about = "Validate the request without changing anything"});
 }
 
 }  // namespace sf

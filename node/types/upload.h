@@ -46,7 +46,7 @@ struct UploadTarget {
 void ListApiFields(UploadTarget& request, auto field) {
   field("source_url", request.source_url, {.about = "Default: sf://upload/NAMESPACE/NAME"});
   field("artifact_type", request.artifact_type, {.one_of = UploadTarget::kArtifactTypeValues});
-  field("shared", request.shared, {.about = "Share it with all namespaces; for administrators"});
+  field("shared", request.shared, {.about = "Share it with all namespaces; administrators only"});
   field("namespace", request.name_space, {.about = "Default: your own", .is_name = true});
 }
 
@@ -60,7 +60,7 @@ struct UploadCreate : UploadTarget {
 void ListApiFields(UploadCreate& request, auto field) {
   ListApiFields(static_cast<UploadTarget&>(request), field);
   field("size", request.size, {.about = "In bytes", .least = 0});
-  field("name", request.name, {.about = "Of the artifact"});
+  field("name", request.name, {.about = "The name of the artifact"});
 }
 
 struct AppendQuery {
@@ -69,7 +69,7 @@ struct AppendQuery {
 
 void ListApiFields(AppendQuery& request, auto field) {
   field("offset", request.offset,
-        {.about = "Append only if the upload has this size before", .least = 0});
+        {.about = "Append only if the upload currently has this size", .least = 0});
 }
 
 struct UploadFinish : UploadTarget {
@@ -82,8 +82,8 @@ struct UploadFinish : UploadTarget {
 
 void ListApiFields(UploadFinish& request, auto field) {
   ListApiFields(static_cast<UploadTarget&>(request), field);
-  field("upload_uuid", request.upload_uuid, {.about = "Give either this or blob_uuid"});
-  field("blob_uuid", request.blob_uuid, {.about = "A file that the cluster has already"});
+  field("upload_uuid", request.upload_uuid, {.about = "Specify either this or blob_uuid"});
+  field("blob_uuid", request.blob_uuid, {.about = "A file that is already in the cluster"});
 }
 
 }  // namespace sf

@@ -30,12 +30,12 @@ void ListApiFields(PresentUsageView& view, auto field) {
   field("uuid", view.uuid, {});
   field("name", view.name, {});
   field("namespace", view.name_space, {});
-  field("cpus", view.cpus, {.about = "How many it has"});
-  field("memory", view.memory, {.about = "Its size in MB"});
+  field("cpus", view.cpus, {.about = "The number of CPUs"});
+  field("memory", view.memory, {.about = "Its memory size in MB"});
   field("busy_cpus", view.busy_cpus,
-        {.about = "Null before the first sample, and if its node does not answer"});
+        {.about = "Null before the first sample, or if its node is not responding"});
   field("guest_memory", view.guest_memory,
-        {.about = "Bytes of its memory that are not available in the guest; null also if the guest "
+        {.about = "Bytes of memory in use (not available) in the guest; also null if the guest "
                   "does not report it"});
 }
 
@@ -61,12 +61,12 @@ void ListApiFields(UsageView& view, auto field) {
   field("at", view.at,
         {.about =
              "The end of each sample, in seconds since the epoch; all lists have the same length"});
-  field("cpus", view.cpus, {.about = "Number of busy processors"});
-  field("memory", view.memory, {.about = "Bytes of the host's memory"});
+  field("cpus", view.cpus, {.about = "Number of busy CPUs"});
+  field("memory", view.memory, {.about = "Bytes of host memory"});
   field("guest_memory", view.guest_memory,
-        {.about = "Bytes that are not available in the guest; null if it does not report them, and "
+        {.about = "Bytes in use (not available) in the guest; null if it does not report them, and "
                   "for a node"});
-  field("disk_read", view.disk_read, {.about = "In bytes a second, like the rest"});
+  field("disk_read", view.disk_read, {.about = "In bytes per second, like the remaining fields"});
   field("disk_written", view.disk_written, {});
   field("received", view.received, {});
   field("sent", view.sent, {});

@@ -14,7 +14,7 @@ const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
 export const isBooting = ({ status, login, has_agent: hasAgent }) =>
   status === "starting" || (status === "running" && hasAgent && login?.boot !== "complete");
 
-/** A cause begins with its nodes: "n1, n2: it is overloaded". */
+/** A cause begins with its nodes: "n1, n2: overloaded". */
 const isSlowNode = (node, notices) => notices.some(({ name, causes }) =>
   ["Overloaded", "DiskSlow"].includes(name) && causes.some((cause) => cause.split(": ")[0].split(", ").includes(node)));
 
@@ -31,7 +31,7 @@ export function bootOf(instance, fetched, notices) {
     fetched.map(progressOf),
     isSlow && h("p", { class: "notice" }, `Node ${instance.node} is overloaded, so the boot may take many minutes.`),
     !isStarting && !isSlow && h("p", { class: "none" }, boot === "configuring" ? "cloud-init is setting up the user and the network."
-      : "The guest has not reported yet. An image without cloud-init never does, but its console shows what happens."));
+      : "No status from the guest yet. Images without cloud-init never report one; check the console."));
 }
 
 /** Only cloud-init takes the password, and it would have started the agent. */
@@ -57,11 +57,11 @@ export function accessTo(instance, tools) {
 }
 
 function adviceFor(instance, password) {
-  if (password) return "Note the password now. It is for the console, and this page forgets it at a reload.";
-  if (instance.has_password && hasIgnoredPassword(instance)) return "Its image has no cloud-init, so only the image's own password works.";
-  if (instance.has_password && !session.mayChange) return "Its password was shown once, to the person who created it.";
-  if (instance.has_password) return "Its password was shown once. If it is lost, set a new one while the instance runs.";
-  if (session.mayChange && hasReadyAgent(instance)) return "To log in at the console, get your own password with New password.";
-  if (session.mayChange && instance.has_agent) return "When it has booted, New password gives you a password for the console.";
-  return "It was created without a password for its console.";
+  if (password) return "Save this console password now. It is not shown again after you reload the page.";
+  if (instance.has_password && hasIgnoredPassword(instance)) return "The image has no cloud-init, so only its built-in password works.";
+  if (instance.has_password && !session.mayChange) return "The password was shown only once, to the instance's creator.";
+  if (instance.has_password) return "The password was shown only once. You can reset it while the instance is running.";
+  if (session.mayChange && hasReadyAgent(instance)) return "To log in at the console, click New password.";
+  if (session.mayChange && instance.has_agent) return "After the instance boots, click New password to get a console password.";
+  return "This instance was created without a console password.";
 }

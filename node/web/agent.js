@@ -21,7 +21,7 @@ export async function awaitOperation(uuid, signal) {
     const { state, results, error_message: why } = await get(path("agentoperations", uuid));
     if (state === "complete" && !results[0]?.["return-code"]) return results[0];
     if (["complete", "error", "deleted"].includes(state)) {
-      throw new Error(why || results[0]?.stderr?.trim() || "The guest has not completed the operation");
+      throw new Error(why || results[0]?.stderr?.trim() || "The operation did not complete in the guest");
     }
   }
 }

@@ -10,7 +10,7 @@ const DEADLINE = 30000;
 const NOT_MODIFIED = 304;
 const STALE = "110"; // the code of that warning
 const FILE_DEADLINE = 300000; // for a piece of an upload by a slow line
-const NO_RESPONSE = "This node does not respond";
+const NO_RESPONSE = "This node is not responding";
 const NOTE_LASTS = 10000;
 const notes = new Map(); // timers, by path
 const lists = new Map(); // the last answers that had a tag, by path: { tag, data }
@@ -205,7 +205,7 @@ export class Live {
           if (this.#over || error.status === 401) return;
           if (!(error instanceof ApiError)) throw error;
           if (error.status === 404) return gone(error);
-          noted(ask, `${error.message}. Trying again.`);
+          noted(ask, `${error.message}. Retrying.`);
         }
       }
       await this.#pause(period);

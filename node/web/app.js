@@ -156,7 +156,7 @@ function note(source, text) {
 }
 
 reports.onNote = note;
-reports.onLost = () => askToLogIn({ why: "Your session has expired. Open your invitation again, or enter your key." });
+reports.onLost = () => askToLogIn({ why: "Your session has expired. Open your invitation link again, or enter your key." });
 onLogOutElsewhere(route);
 addEventListener("hashchange", route);
 // The address belongs to the views.

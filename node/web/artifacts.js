@@ -14,7 +14,7 @@ import { labelBlob } from "./snapshots.js";
 /** How far the fetch of an artifact is. */
 export function progressOf(artifact) {
   const { bytes: done, total_bytes: total } = artifact.progress;
-  const said = total > 0 ? `${bytes(done)} of ${bytes(total)}` : done > 0 ? `${bytes(done)} so far` : "waiting to begin";
+  const said = total > 0 ? `${bytes(done)} of ${bytes(total)}` : done > 0 ? `${bytes(done)} so far` : "waiting to start";
   return h("div", { class: "progress" }, h("span", null, said),
     h("progress", { max: Math.max(total, 1), value: total > 0 ? done : null, "aria-label": `Fetching ${artifact.source_url}` }));
 }
@@ -34,14 +34,14 @@ export function showArtifact(place, tools, ref) {
     morph(top, artifact.error_message && h("p", { class: "problem" }, artifact.error_message),
       h("section", { class: "card" }, h("h2", null, "Details"), artifact.state === "initial" && progressOf(artifact),
         facts([["Source", h("span", { class: "line" }, artifact.source_url)], ["Namespace", artifact.namespace],
-          ["Kind", artifact.artifact_type], ["Versions that are kept", artifact.max_versions],
+          ["Kind", artifact.artifact_type], ["Versions to keep", artifact.max_versions],
           ["Shared", artifact.shared ? "with all namespaces" : isShared(artifact) ? `with the class of ${artifact.namespace}` : "no"]]),
         h("p", { class: "none" }, copyable(artifact.uuid, "the UUID"))),
       versionsOf(artifact, tools), isOurs && metadataOf(tools, ["artifacts", artifact.uuid], artifact));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 
   async function remove({ uuid }, name) {
-    if (!await confirm("Delete", name, "Instances keep their disks.", () => call("DELETE", path("artifacts", uuid)))) return;
+    if (!await confirm("Delete", name, "Existing instances keep their disks.", () => call("DELETE", path("artifacts", uuid)))) return;
     say(`Deleted ${name}`);
     location.hash = "#/images";
   }
@@ -49,13 +49,13 @@ export function showArtifact(place, tools, ref) {
 
 function versionsOf(artifact, tools) {
   const versions = Object.entries(artifact.blobs).map(([index, blob]) => ({ index, ...blob })).reverse();
-  return h("section", { class: "card" }, h("h2", null, "Versions"), table("Versions, the newest first", [
+  return h("section", { class: "card" }, h("h2", null, "Versions"), table("Versions, newest first", [
     ["Version", (one) => [one.index, one.missing && [" ", badge("missing")]]], ["Size", (one) => bytes(one.size)],
-    ["As a disk", (one) => bytes(one["virtual size"])],
+    ["Virtual size", (one) => bytes(one["virtual size"])],
     ["Used by", (one) => h("span", { class: "more" },
       one.instances.map((uuid) => h("span", { class: "line" }, link(uuid.slice(0, 8), "instances", uuid))))],
     ["SHA-256", (one) => h("code", null, one.sha256)],
     ["", (one) => action("Give it a name", () => labelBlob(one.uuid, tools),
       { class: "quiet", "aria-label": `Give it a name: version ${one.index}` })],
-  ], versions, (one) => one.uuid, "It has none yet."));
+  ], versions, (one) => one.uuid, "No versions yet."));
 }

@@ -36,7 +36,7 @@ export function forEach(items, change, parallel = 1) {
       throw new Error(`Cancelled after ${doneOnes().length} of ${items.length}. Done: ${names || "none"}.${failures}`);
     }
     if (failed.length === 0) return;
-    throw Object.assign(new Error(`${failed.length} of ${items.length} failed. Another try repeats only these.`),
+    throw Object.assign(new Error(`${failed.length} of ${items.length} failed. A retry repeats only the failed ones.`),
       { details: resultTable(results) });
   }
 }

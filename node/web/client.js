@@ -16,12 +16,13 @@ const BUILD = "PKG_CONFIG_PATH=$(brew --prefix libarchive)/lib/pkgconfig cmake -
 function otherSystem(name, steps, ending) {
   return h("section", { class: "card" }, h("h2", null, name, " ", badge("untested")),
     h("dl", { class: "links" }, steps.map(([text, command]) => [h("dt", null, text), h("dd", null, copyable(command))])),
-    h("p", { class: "hint" }, ending, " We have not run these steps."));
+    h("p", { class: "hint" }, ending, " These steps are untested."));
 }
 
 const otherSystems = () => h("div", { class: "columns" },
   otherSystem("Windows, with WSL", [["1. In PowerShell, install Debian", "wsl --install -d Debian"],
-    ["2. In Debian, install what sf needs", "sudo apt update && sudo apt install curl openssh-client"]], "Then go on as on Linux."),
+    ["2. In Debian, install the dependencies", "sudo apt update && sudo apt install curl openssh-client"]],
+    "Then follow the steps for Linux."),
   otherSystem("macOS", [["1. Install the build tools", BREW], ["2. Build sf in the source directory", BUILD]],
     "Then log in as on Linux, in the directory build/client/node/cli."));
 
@@ -36,9 +37,9 @@ function commandsFor({ public_key: key, fingerprint }) {
 }
 
 function protectionOf({ public_key: key }) {
-  if (key) return "The command accepts only the key of this node. Copy it again after the node has renewed its certificate.";
-  return apiUrl.startsWith("https:") ? "curl checks the certificate of this site."
-    : "This address has no HTTPS, so use the command only in a network that you trust.";
+  if (key) return "The command pins this node's public key. Copy it again after the node renews its certificate.";
+  return apiUrl.startsWith("https:") ? "curl verifies this site's certificate."
+    : "This address does not use HTTPS, so run the command only on a trusted network.";
 }
 
 export function showClient(place, { live }) {
@@ -51,7 +52,7 @@ export function showClient(place, { live }) {
       h("dd", null, copyable(download, "the command that fetches sf"), h("p", { class: "hint" }, protectionOf(client))),
       h("dt", null, "2. Log in"),
       h("dd", null, copyable(login, "the command that logs in"),
-        h("p", { class: "hint" }, "sf asks for your key. In the link of an invitation, the key follows the last slash.")))),
+        h("p", { class: "hint" }, "sf prompts for your key. In an invitation link, the key follows the last slash.")))),
     otherSystems());
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)), PERIOD);
 }

@@ -73,7 +73,7 @@ function summary(nodes) {
   for (const node of nodes) counts.set(stateOf(node), (counts.get(stateOf(node)) ?? 0) + 1);
   return h("section", { class: "card" }, h("h2", null, "Capacity"), capacityOf(nodes), facts([
     ["Nodes", [...counts].map(([state, count]) => `${count} ${state}`).join(", ")],
-    ["Networks served by", nodes.find((node) => node.is_network_node)?.name ?? "none"],
+    ["Network node", nodes.find((node) => node.is_network_node)?.name ?? "none"],
     ["Page served by", nodes.find((node) => node.gossip?.self)?.name],
   ]));
 }
@@ -84,10 +84,11 @@ function dataFacts({ nodes, own_database: isManaged, saved_at: savedAt }) {
   const replicas = Math.max(0, ...all.map((one) => one.database_hosts));
   const up = Math.max(0, ...all.map((one) => one.database_up * Math.max(one.database_replicas ?? 0, 1)));
   const missing = all.filter((one) => one.backup_missing > 0).length;
-  const daily = missing > 0 ? `today's is missing on ${missing} of ${plural(replicas, "node")}` : "daily, on each node with a replica";
+  const daily = missing > 0 ? `today's backup is missing on ${missing} of ${plural(replicas, "node")}`
+    : "daily, on each node with a replica";
   return facts([
     ["Database", `${up} of ${plural(replicas, "replica")} up`],
-    ["Database backups", isManaged ? daily : "none by the cluster, because the database is your own"],
+    ["Database backups", isManaged ? daily : "not managed (external database)"],
     ["Last full backup", savedAt === 0 ? withCode("never; run `sudo sf-node backup --to DIRECTORY`") : savedAt && `${age(savedAt)} ago`],
     ["Mesh", all.length > 0 && all.every((one) => one.mesh_encrypted) ? "encrypted" : "not encrypted"],
   ]);

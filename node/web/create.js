@@ -18,7 +18,7 @@ const LEAST_MEMORY = 128;
 
 /** Asks for an instance and goes to its view. `image` is chosen at first. */
 export function createInstance(tools, image) {
-  const keyHint = "Without a key, you get a password for the console";
+  const keyHint = "Without a key, a console password is generated";
   return create(tools, { title: "Create an instance", kind: "instances", image, keyHint }, async (body) => {
     const made = await call("POST", "/instances", { ...body, password: !body.ssh_key && !body.windows });
     if (made.password) session.passwords.set(made.uuid, made.password);
@@ -31,9 +31,9 @@ export function createGroup(tools) {
   const more = (left, memory) => {
     const fitting = [USUAL_MEMBERS, left.instances, left.cpus, left.memory / memory, left.disk / USUAL_DISK].filter(Number.isFinite);
     return [field("Instances", "keep", { type: "number", required: true, min: 0, max: 500, value: Math.floor(Math.min(...fitting)) || 1 },
-      "They are spread over the nodes, and named after the group: web-1, web-2, …"), checkFields()];
+      "Spread across the nodes and named after the group: web-1, web-2, …"), checkFields()];
   };
-  return create(tools, { title: "Create a group", kind: "groups", more, keyHint: "Its private key logs in to all members" },
+  return create(tools, { title: "Create a group", kind: "groups", more, keyHint: "Authorized on all members of the group" },
     async ({ name, namespace, ...instance }, elements) => {
       const request = { name, namespace, keep: Number(elements.keep.value), ready: chosenCheck(elements), instance };
       await checkRoom(request);
@@ -62,7 +62,7 @@ async function create({ say }, form, send) {
 /** The API allows two instances of one name, but people cannot tell them apart. */
 export function checkNameIsFree(instances, { name, namespace = session.namespace }) {
   const isTaken = instances.some((one) => one.name === name && one.namespace === namespace);
-  if (isTaken) throw new Error(`There is an instance called ${name} already.`);
+  if (isTaken) throw new Error(`An instance named ${name} already exists.`);
 }
 
 const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ limits: {} }));
@@ -89,7 +89,7 @@ function deviceField(devices) {
 
 export const nameField = (value) => field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", value,
   title: "Letters, digits and hyphens", autocomplete: "off", autocapitalize: "none", autofocus: true },
-"Its host name: letters, digits and hyphens");
+"Used as the hostname: letters, digits and hyphens");
 
 /** `space` is the namespace that is selected at first, and `spaces` are those to choose from. */
 export function fieldsFor({ more, image, keyHint }, { images, space, networks = [], instances = [], devices = [], spaces = [] }) {
@@ -135,7 +135,7 @@ function rareFields(networks) {
       field("Address", "address", { autocomplete: "off", placeholder: "any" })),
     tick("Add a floating address, which is reached from outside", "float", false),
     field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" }, "A script or a cloud-config"),
-    tick("It runs Windows: give it secure boot, a TPM, and devices that need no drivers", "windows", false),
+    tick("Windows guest: use secure boot, a TPM, and devices that need no extra drivers", "windows", false),
     tick("Leave out the agent, which runs commands and sets new passwords", "no_agent", false));
 }
 
@@ -157,7 +157,7 @@ export function bodyOf(elements, image = elements.image.value) {
   // The node sizes a first disk that is only an image.
   if (value("size")) disk.unshift(diskOf(base, elements.size));
   const nic = { network_uuid: value("network"), float: elements.float.checked, address: value("address") || undefined };
-  if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("An address needs a network. Choose one.");
+  if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("Select a network to assign an address.");
   return {
     name: value("name"), cpus: Number(value("cpus")), memory: readSize(elements.memory), image: value("size") ? null : base, disk,
     namespace: elements.namespace?.value,

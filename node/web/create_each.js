@@ -12,7 +12,7 @@ import { named } from "./list.js";
 import { INSTANCE_STATES } from "./power.js";
 import { audience, isShared, mayShare } from "./sharing.js";
 
-const KEY_HINT = "This key opens all of them. No password is set: each owner gets her own with New password";
+const KEY_HINT = "Authorized on all these instances. No password is set: owners get one with New password";
 
 const canBeShared = (image) => image && mayShare(image) && !isShared(image) && image.kind !== "short_name";
 
@@ -43,7 +43,7 @@ export async function createForEach(spaces, { live, say }) {
     const run = forEach(spaces.map(({ name }) => ({ ...body, namespace: name })),
       async (wanted) => namesakeIn(wanted) ?? await call("POST", "/instances", wanted));
     results = run.results;
-    for (const result of results) result.word = namesakeIn(result.item) ? "existed already" : "created";
+    for (const result of results) result.word = namesakeIn(result.item) ? "already existed" : "created";
     await run(form, ...progress);
   }
 }

@@ -17,7 +17,7 @@ export function dnsRecordsOf({ live, say }, ref) {
       ["Name", (one) => one.name],
       ["Address", (one) => one.value],
       ["", (one) => action("Delete", () => remove(one), { class: "quiet danger", "aria-label": `Delete the DNS record ${one.name}` })],
-    ], list, (one) => one.name, "Its DNS knows the names of its instances.")));
+    ], list, (one) => one.name, "No custom records. Instance names resolve automatically.")));
   return section;
 
   function tell(done, text) {
@@ -31,11 +31,11 @@ export function dnsRecordsOf({ live, say }, ref) {
       field("Name", "name", { required: true, autocomplete: "off", autofocus: true, placeholder: "db.internal" }),
       field("Address", "value", { required: true, autocomplete: "off", placeholder: "10.0.0.9" }),
     ], "Add", ({ elements }) => call("POST", records,
-      { name: elements.name.value.trim(), value: elements.value.value.trim() })), "The DNS record is added");
+      { name: elements.name.value.trim(), value: elements.value.value.trim() })), "Added the DNS record");
   }
 
   async function remove({ name }) {
-    tell(await confirm("Delete", `the DNS record ${name}`, "Instances that ask for the name no longer find it.",
-      () => call("DELETE", records, { name })), `The DNS record ${name} is deleted`);
+    tell(await confirm("Delete", `the DNS record ${name}`, "Instances will no longer resolve this name.",
+      () => call("DELETE", records, { name })), `Deleted DNS record ${name}`);
   }
 }

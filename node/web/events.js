@@ -29,7 +29,7 @@ export function eventsOf(live, kind, ref) {
     if (parent) query.set("children", true);
     return get(`/events?${query}`);
   };
-  live.watch(ask, (events) => morph(place, eventList(events, !ref)), () => morph(place, "There are none any more."));
+  live.watch(ask, (events) => morph(place, eventList(events, !ref)), () => morph(place, "The events are no longer available."));
   return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
 }
 
@@ -50,12 +50,12 @@ function objectOf({ object_type: kind, object, name, namespace }) {
 }
 
 export function eventList(events, withObjects) {
-  return table("Events, the newest first", [
+  return table("Events, newest first", [
     ["When", (event) => time(event.timestamp)],
     withObjects && ["Object", objectOf],
     ["What", (event) => h("details", null, h("summary", null, sentence(event)), details(event))],
     withObjects && ["By", actorOf],
-  ].filter(Boolean), events, (event) => event.id ?? `${event.timestamp} ${event.message}`, "Nothing has happened of this kind.");
+  ].filter(Boolean), events, (event) => event.id ?? `${event.timestamp} ${event.message}`, "No matching events.");
 }
 
 function sentence({ message, duration }) {

@@ -14,11 +14,11 @@ const SAVE_TIME = 60000; // The browser gets this many milliseconds to begin sav
 /** Returns why the files of `instance` are unavailable, or null. */
 export function obstacleToFiles(instance) {
   if (!session.mayChange) return firstStep("No access to files", "A read-only key cannot use the guest agent.");
-  if (instance.windows) return firstStep("No access to files", "The page transfers files only for Linux guests.");
+  if (instance.windows) return firstStep("No access to files", "File transfer is only available for Linux guests.");
   if (hasReadyAgent(instance)) return null;
   if (!["starting", "running"].includes(instance.status)) return firstStep("The instance is not running", "Start it to transfer files.");
-  return instance.has_agent ? firstStep("Waiting for the guest agent", "It starts at the end of the boot, if the image has cloud-init.")
-    : firstStep("No guest agent", "This instance was created without the agent, which transfers files.");
+  return instance.has_agent ? firstStep("Waiting for the guest agent", "The agent starts after boot if the image has cloud-init.")
+    : firstStep("No guest agent", "File transfer requires the agent, and this instance was created without it.");
 }
 
 export function filesOf(tools, instance) {
@@ -68,7 +68,7 @@ export function filesOf(tools, instance) {
     const onDownload = (entry) => save(instance, directory, entry).then(() => morph(error), fail);
     morph(list, directory && entryTable(entries.filter(({ name, kind }) => kind && (showsHidden.checked || !name.startsWith("."))),
       ({ name }) => open(joinPath(directory, name)), onDownload),
-    entries.length >= MAX_ENTRIES && h("p", { class: "none" }, `The list ends after ${MAX_ENTRIES} entries.`));
+    entries.length >= MAX_ENTRIES && h("p", { class: "none" }, `The list is limited to ${MAX_ENTRIES} entries.`));
   }
 
   async function uploadPicked() {
@@ -93,8 +93,8 @@ function entryTable(entries, onOpen, onDownload) {
 
 function describeLoss(existing, links) {
   const files = existing.filter((one) => !links.includes(one));
-  return [files.length > 0 && `The guest's version of ${files.map(({ name }) => name).join(", ")} is lost. Owner and permissions stay. `,
-    ...links.map(({ name }) => `${name} is a symbolic link. A new file replaces the link, and its target does not change. `)];
+  return [files.length > 0 && `This overwrites ${files.map(({ name }) => name).join(", ")} in the guest. Owner and permissions are kept. `,
+    ...links.map(({ name }) => `${name} is a symbolic link. The link will be replaced by a file; its target is not changed. `)];
 }
 
 async function upload(instance, directory, files, { say }) {

@@ -28,7 +28,8 @@ export function showGroups(place, tools) {
   const create = () => action("Create group", () => createGroup(tools), { class: "main" });
   const show = makeList(place, {
     noun: "group", live: tools.live, key: (one) => one.uuid, name: fullName,
-    empty: firstStep("No groups yet", "A group keeps a number of equal instances. It replaces one that fails or loses its node.", create()),
+    empty: firstStep("No groups yet",
+      "A group runs a set number of identical instances, and replaces any that fail or lose their node.", create()),
     columns: [
       ["Name", (one) => link(one.name, "groups", one.uuid), (one) => one.name],
       ["State", (one) => [badge(stateOf(one)), one.problem && h("span", { class: "why" }, one.problem)], stateOf],
@@ -49,8 +50,8 @@ export function showGroups(place, tools) {
 
 function menuItems(group, tools) {
   const replace = async (verb, object, route) =>
-    await confirm(verb, object, "Instances are replaced one by one. All data on their disks is lost.",
-    () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Group ${fullName(group)} is being changed`);
+    await confirm(verb, object, "Instances are replaced one at a time. All data on their disks will be lost.",
+    () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Updating group ${fullName(group)}`);
   return [
     action("Publish a port", () => publish(path("groups", group.uuid, "ports"), tools)),
     action("Change the health check", () => changeCheck(group, tools)),
@@ -74,17 +75,17 @@ export function showGroup(place, tools, ref) {
         ["State", (one) => [badge(one.state), one.reason && h("span", { class: "line none" }, one.reason)]],
         ["Addresses", (one) => one.addresses?.join(", ")],
         ["Node", (one) => one.node],
-      ], group.members, (one) => one.uuid, "It has none.")),
+      ], group.members, (one) => one.uuid, "No members.")),
       metadataOf(tools, ["groups", group.uuid], group));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 }
 
 function details(group, { act }) {
   const ports = group.published.map((one) => h("span", { class: "line" }, reachedAt(group, one), ` to ${one.to} `,
-    action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", one.port)), `Port ${one.port} is closed`),
+    action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", one.port)), `Closed port ${one.port}`),
       { class: "quiet", "aria-label": `Close port ${one.port}` })));
   return h("section", { class: "card" }, h("h2", null, "Details"),
-    facts([["Members that serve", howMany(group)], ["Image", imageOf(group.instance.disk)], ["Size", sizeOf(group.instance)],
+    facts([["Members in service", howMany(group)], ["Image", imageOf(group.instance.disk)], ["Size", sizeOf(group.instance)],
       ["A member is ready when", checkInWords(group.ready)], ["Namespace", group.namespace],
       ["Published ports", ports.length > 0 ? ports : null]]),
     h("p", { class: "none" }, copyable(group.uuid, "the UUID")));
@@ -97,25 +98,25 @@ async function changeCheck(group, { changed }) {
   const { uuid, ready } = group;
   const done = await ask(`Health check of ${fullName(group)}`, checkFields(ready), "Save", ({ elements }) =>
     call("POST", path("groups", uuid), { ready: chosenCheck(elements, ready) }));
-  if (done) changed("The health check is saved");
+  if (done) changed(`Updated the health check of ${fullName(group)}`);
 }
 
 async function resize(group, { changed }) {
   const [{ uuid, keep }, name] = [group, fullName(group)];
   const number = field("Instances", "keep", { type: "number", min: 0, max: 500, required: true, autofocus: true, value: keep },
-    "A smaller number deletes instances with their disks");
+    "Scaling down deletes instances and their disks");
   const done = await ask(`How many instances of ${name}?`, number, "Save", async ({ elements }) => {
     const wanted = Number(elements.keep.value);
     if (wanted > keep) await checkRoom({ ...wholeRequest(group), keep: wanted }, uuid);
     await call("POST", path("groups", uuid), { keep: wanted });
   });
-  if (done) changed(`Group ${name} is being changed`);
+  if (done) changed(`Updating group ${name}`);
 }
 
 async function change(group, { changed }) {
   const [{ uuid, instance }, name] = [group, fullName(group)];
   const [first, ...others] = instance.disk;
-  const fields = [h("p", null, "They are replaced one by one. All data on their disks is lost."),
+  const fields = [h("p", null, "Instances are replaced one at a time. All data on their disks will be lost."),
     field("Image", "base", { autocomplete: "off", autofocus: true, value: first.base }),
     field("CPUs", "cpus", { type: "number", min: 1, required: true, value: instance.cpus }),
     sizeField("Memory", "memory", "M", { required: true, value: instance.memory })];
@@ -125,12 +126,12 @@ async function change(group, { changed }) {
     await checkRoom({ ...wholeRequest(group), instance: { ...instance, ...wanted } }, uuid);
     await call("POST", path("groups", uuid), { instance: wanted });
   }, true);
-  if (done) changed(`Group ${name} is being changed`);
+  if (done) changed(`Updating group ${name}`);
 }
 
 async function remove(groups, { changed }) {
   const names = named(groups, "group");
-  const done = await confirm("Delete", names, [nameList(groups), "The members are deleted, too. All data on their disks is lost."],
+  const done = await confirm("Delete", names, [nameList(groups), "This also deletes all members and the data on their disks."],
     forEach(groups, ({ uuid }) => call("DELETE", path("groups", uuid))));
   if (!done) return;
   changed(`Deleted ${names}`);

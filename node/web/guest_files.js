@@ -31,7 +31,9 @@ done`;
 
 // Arguments: USER PART PATH MAY_REPLACE
 const INSTALL = `${FIND_USER}
-if test -e "$3" || test -L "$3" && test "$4" != true; then printf '%s exists now. Upload it again.' "$3" >&2; exit 1; fi
+if test -e "$3" || test -L "$3" && test "$4" != true; then
+  printf '%s was created during the upload. Upload again to replace it.' "$3" >&2; exit 1
+fi
 owner=$(echo "$user" | cut -d: -f3,4) mode=644
 if test -f "$3" && test ! -L "$3"; then owner=$(stat -c %u:%g "$3") mode=$(stat -c %a "$3"); fi
 chown -h "$owner" "$2"
@@ -83,8 +85,8 @@ async function putAsBlob(instance, file, target, name, progress) {
     (uuid) => call("POST", path("artifacts", "upload", name), { upload_uuid: uuid, artifact_type: "other" }))
     .catch((error) => {
       if (error.reason === "quota_exceeded") {
-        error.message += `. A file over ${bytes(MAX_INLINE_SIZE)} is stored in the cluster on its way to the guest, ` +
-          "so it needs free disk quota. sf cp needs none";
+        error.message += `. A file over ${bytes(MAX_INLINE_SIZE)} is stored temporarily in the cluster, ` +
+          "so it counts against the disk quota. Use sf cp to avoid this";
       }
       throw error;
     });
@@ -121,7 +123,7 @@ export async function getFile(instance, directory, { name, size }, { report, sig
   if (content !== undefined) {
     return new Blob([Uint8Array.from(atob(content), (letter) => letter.charCodeAt(0))], { type: "application/octet-stream" });
   }
-  if (!blob) throw new Error(`The node no longer has ${name}. Download it again.`);
+  if (!blob) throw new Error(`The download of ${name} is no longer available on the node. Try again.`);
   return download(path("blobs", blob, "data"), (count) => {
     checkSize({ name, size: count }); // The file may have grown since it was listed.
     report(`Downloading ${name}`, count, Math.max(size, count));

@@ -16,7 +16,7 @@ export async function askUpload(instances) {
     nameList(instances),
     field("Files", "files", { type: "file", multiple: true, required: true, autofocus: true }, `Up to ${bytes(MAX_FILE_SIZE)} each`),
     field("Directory", "directory", { value: "~", required: true, autocomplete: "off", autocapitalize: "none" },
-      "~ is the home of each guest's login user, who will own the files"),
+      "~ is the home directory of each guest's login user, who will own the files"),
     tick("Replace files that exist", "replace", false),
   ], "Upload", (form, ...progress) => {
     [...form.elements.files.files].forEach(checkSize);
@@ -29,6 +29,6 @@ async function uploadTo(instance, { elements }, signal) {
   const [files, mayReplace] = [[...elements.files.files], elements.replace.checked];
   const { directory } = await listDirectory(instance, elements.directory.value.trim(), signal);
   const { existing } = await findExisting(instance, directory, files, signal);
-  if (existing.length > 0 && !mayReplace) throw new Error(`${directory} already has ${existing.map(({ name }) => name).join(", ")}`);
+  if (existing.length > 0 && !mayReplace) throw new Error(`${directory} already contains ${existing.map(({ name }) => name).join(", ")}`);
   for (const file of files) await putFile(instance, directory, file, mayReplace, { signal, report: () => {} });
 }

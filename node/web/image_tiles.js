@@ -56,7 +56,7 @@ export function imageTiles(images, wanted) {
   const tiles = sorted.map((one) => tile(one.name, describe(one),
     { checked: one === chosen, hidden: !shown.includes(one), tint: 1 + families.indexOf(familyOf(one)) % TINTS }));
   const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" },
-    "Without a URL, the disk is blank, and needs a size");
+    "For a blank disk, leave this empty and enter a disk size");
   url.hidden = Boolean(chosen);
   const showAll = ({ target }) => {
     for (const one of tiles) one.hidden = false;

@@ -33,12 +33,12 @@ export function showImages(place, tools) {
   offer(action("Fetch a URL", () => fetchImage(tools)), action("Upload a file", () => uploadFile(tools), { class: "main" }));
   const show = makeList(list, {
     noun: "image", key: (one) => `${one.name} ${one.url}`, name: (one) => one.name,
-    empty: firstStep("No images yet", "The disk of an instance is made from an image. Upload one, or fetch it from a URL."),
+    empty: firstStep("No images yet", "Instance disks are created from images. Upload one, or fetch one from a URL."),
     columns: [
       ["Name", (one) => [one.artifact_uuid ? link(one.name, "images", one.artifact_uuid) : one.name,
         one.missing && [" ", badge("missing")]], (one) => one.name],
       ["Origin", originOf, originOf],
-      ["Size", (one) => h("span", { class: one.size ? "figure" : "none" }, bytes(one.size) || "fetched at first use"), (one) => one.size],
+      ["Size", (one) => h("span", { class: one.size ? "figure" : "none" }, bytes(one.size) || "fetched on first use"), (one) => one.size],
       ["Used by", usersOf, (one) => one.instances.length],
       ["Shared", (one) => isShared(one) && h("span", { class: "badge role" }, sharingOf(one)), sharingOf],
     ],
@@ -69,8 +69,8 @@ function filesOf(title, artifacts) {
 
 function uploadsOf(uploads, { changed }) {
   const end = async ({ uuid }) =>
-    await confirm("Delete", `upload ${uuid}`, "It may still be under way.", () => call("DELETE", path("upload", uuid))) &&
-      changed("The upload is deleted");
+    await confirm("Delete", `upload ${uuid}`, "It may still be in progress.", () => call("DELETE", path("upload", uuid))) &&
+      changed(`Deleted upload ${uuid}`);
   return uploads.length > 0 && h("section", { class: "card" }, h("h2", null, "Unfinished uploads"), table("Unfinished uploads", [
     ["Upload", (one) => h("code", null, one.uuid)],
     ["Namespace", (one) => one.namespace],
@@ -83,19 +83,19 @@ function uploadsOf(uploads, { changed }) {
 async function fetchImage({ changed }) {
   const done = await ask("Fetch an image", [
     field("URL", "url", { type: "url", required: true, autofocus: true, placeholder: "https://…" },
-      "A known URL is fetched again only if its file has changed"),
+      "A cached URL is fetched again only if the file has changed"),
     session.isAdmin && tick("Share it with all namespaces", "shared", false),
   ], "Fetch", ({ elements }) => call("POST", "/artifacts", { url: elements.url.value.trim(), shared: elements.shared?.checked ?? false }));
-  if (done) changed("The image is being fetched");
+  if (done) changed("Fetching the image");
 }
 
 async function remove(images, { changed, say }) {
-  if (images.length === 0) return say("None of these is stored in your namespace");
+  if (images.length === 0) return say("Cannot delete: none of the selected images is stored in your namespace");
   const groups = images.filter((one) => !["short_name", "url"].includes(one.kind)).flatMap((one) => one.groups);
   const snapshots = (await get("/named-snapshots")).filter((one) => images.some((image) => image.artifact_uuid === one.artifact_uuid));
   const done = await confirm("Delete", named(images, "image"),
-    [nameList(images), snapshotLoss(snapshots), "Instances keep their disks.",
-      groups.length > 0 && ` These groups can then make no new members: ${groups.join(", ")}.`],
+    [nameList(images), snapshotLoss(snapshots), "Existing instances keep their disks.",
+      groups.length > 0 && ` These groups will be unable to create new members: ${groups.join(", ")}.`],
     forEach(images, (one) => call("DELETE", path("artifacts", one.artifact_uuid))));
   return done && changed(`Deleted ${named(images, "image")}`);
 }

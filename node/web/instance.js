@@ -88,7 +88,8 @@ export function showInstance(place, tools, ref, part) {
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
     morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message),
       instance.status === "deleted" &&
-        h("p", { class: "notice" }, "This instance is deleted. If it has a snapshot, restore it in ", link("Snapshots", "snapshots"), "."));
+        h("p", { class: "notice" }, "This instance was deleted. If it has a snapshot, restore it from ",
+          link("Snapshots", "snapshots"), "."));
     morph(now, tab.now?.(found, tools));
     if (!(tab.when?.(found) ?? instance.state === "created")) once.replaceChildren();
     else if (!once.firstChild) morph(once, tab.once?.(tools, instance));
@@ -116,11 +117,11 @@ function disks(instance) {
   const sizeOf = (disk) => {
     if (disk.size) return `${disk.size} GB`;
     const spare = disk === instance.disks[0] && disk.type === "disk" && instance.spare_disk;
-    return spare ? `its image + ${spare} GB` : "that of its image";
+    return spare ? `image size + ${spare} GB` : "image size";
   };
   return h("section", { class: "card" }, h("h2", null, "Disks"), table("Disks", [
     ["Device", (disk) => `${disk.device} (${disk.type === "cdrom" ? "CD" : disk.bus})`],
     ["Size", (disk) => (instance.disks.length === 1 && instance.disk_total ? `${instance.disk_total} GB` : sizeOf(disk))],
     ["Image", (disk) => instance.disk_spec[instance.disks.indexOf(disk)]?.base ?? "blank"],
-  ], instance.disks, (disk) => disk.device, "It has none."));
+  ], instance.disks, (disk) => disk.device, "No disks."));
 }

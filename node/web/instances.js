@@ -13,7 +13,7 @@ import { usageColumns, watchAllUsage } from "./usage.js";
 export function showInstances(place, tools) {
   const create = () => action("Create instance", () => createInstance(tools), { class: "main" });
   const show = listInstances(place, tools, firstStep("No instances yet",
-    "An instance is a virtual machine. It needs only a name, and you can use it in this browser.", create()));
+    "An instance is a virtual machine. Just pick a name, then use it right in your browser.", create()));
   tools.live.watch(() => getAll("/instances"), (instances) => {
     tools.offer(instances.length > 0 && create());
     show(instances);

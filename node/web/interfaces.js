@@ -13,13 +13,13 @@ export function interfacesOf(instance, networks, tools) {
   const { act, changed } = tools;
   const nameOf = (uuid) => networks.find((one) => one.uuid === uuid)?.name ?? uuid;
   const float = (nic) => act(() => call("POST", path("interfaces", nic.uuid, nic.floating ? "defloat" : "float")),
-    nic.floating ? `${nic.floating} is given back` : "It gets a floating address");
+    nic.floating ? `Released floating address ${nic.floating}` : "Adding a floating address");
   const add = async () => {
     const options = networks.filter((one) => one.namespace === instance.namespace)
       .map(({ uuid, name }) => h("option", { value: uuid }, name));
     const done = await ask("Add an interface", field("Network", "network", { tag: "select", required: true, options }), "Add",
       (form) => call("POST", path("instances", instance.uuid, "interfaces"), { network: { network_uuid: form.elements.network.value } }));
-    if (done) changed("The interface is being plugged in");
+    if (done) changed("Attaching the interface");
   };
   return h("section", { class: "card" }, h("h2", null, "Interfaces"),
     instance.state === "created" && action("Add an interface", add, { class: "quiet" }),
@@ -32,5 +32,5 @@ export function interfacesOf(instance, networks, tools) {
       ["", (nic) => nic.ipv4 && !isOnLan(nic, networks) && h("span", { class: "actions" },
         action(nic.floating ? "Remove floating address" : "Add floating address", () => float(nic), { class: "quiet" }),
         nic.floating && action("Open ports", () => openPorts(nic, tools), { class: "quiet" }))],
-    ], instance.interfaces, (nic) => nic.uuid, "It has none, so only its console reaches it."));
+    ], instance.interfaces, (nic) => nic.uuid, "No interfaces. The instance has no network access; use its console."));
 }

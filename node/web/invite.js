@@ -45,7 +45,7 @@ const rowOf = ({ name, url, person }) => `${[name, url, person?.replace(/\s+/g, 
 function showLinks(invited) {
   const made = invited.filter((one) => one.url);
   inform(plural(made.length, "invitation") + (made.length < invited.length ? `, ${invited.length - made.length} failed` : ""), [
-    h("p", null, "Send each link as you would send a password. The page cannot show them again."),
+    h("p", null, "Treat each link like a password. The links will not be shown again."),
     h("dl", { class: "links" }, invited.map(({ name, person, url, failure }) => [
       h("dt", null, h("strong", null, name), person && h("span", { class: "none" }, ` ${person}`)),
       h("dd", null, url ? copyable(url, `the link of ${name}`) : h("span", { class: "why" }, failure))])),
@@ -62,8 +62,8 @@ export async function invitePeople(parent) {
   let invited = [];
   await ask(parent ? `Invite people to ${parent}` : "Invite people", [
     field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true,
-      oninput: ({ target }) => preview.show(target.value) }, "One person on each line, or the rows of a spreadsheet"), preview.element,
-    h("fieldset", null, h("legend", null, "Quota of each"), limitFields(quota, budget),
+      oninput: ({ target }) => preview.show(target.value) }, "One person per line, or paste rows from a spreadsheet"), preview.element,
+    h("fieldset", null, h("legend", null, "Quota per person"), limitFields(quota, budget),
       h("p", { class: "hint" }, leftInWords(asQuota(manager), "budget"))), daysField(),
   ], "Invite", async ({ elements }, ...progress) => {
     const [people, limits] = [preview.chosen(), readLimits(elements)];
@@ -76,7 +76,8 @@ export async function invitePeople(parent) {
 
 /** Makes another link for each of the `spaces`, which exist. */
 export async function askNewLinks(spaces, { live }) {
-  await ask(`New link for ${named(spaces, "namespace")}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
+  await ask(`New link for ${named(spaces, "namespace")}`, [
+    h("p", null, "Existing links keep working until you delete their keys."), daysField(),
     tick("It can only read", "read_only", false)], "Make link",
   ({ elements }, ...progress) => inviteEach(spaces, (name) => invite(name, elements), ...progress));
   live.refresh();

@@ -16,6 +16,6 @@ export async function library(file, load) {
     return await load(new URL(`lib/${file}`, import.meta.url).href);
   } catch {
     await get(`/ui/lib/${file}`, "text");
-    throw new Error("A file of this page did not load. Reload the page.");
+    throw new Error("Part of this page failed to load. Reload the page.");
   }
 }

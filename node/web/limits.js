@@ -37,7 +37,7 @@ export function limitsOf(space) {
 /** Returns a card with the budget, if `space` has one. */
 export const budgetOf = (space, control) => space.effective_budget && h("section", { class: "card", key: "budget" },
   h("h2", null, "Budget of the class"), control, limitsOf(asQuota(space)),
-  h("p", { class: "none" }, "Each namespace counts with its quota, or with its use if that is larger."));
+  h("p", { class: "none" }, "Each namespace is charged its quota or its actual usage, whichever is larger."));
 
 /** What is left of each limit. */
 export const leftOf = (space) =>
@@ -45,7 +45,7 @@ export const leftOf = (space) =>
 
 export function leftInWords(space, of = "quota") {
   const amounts = Object.entries(leftOf(space)).map(([name, amount]) => LIMITED[name].say(amount));
-  return amounts.length > 0 && `Left of the ${of}: ${amounts.join(", ")}`;
+  return amounts.length > 0 && `Remaining ${of}: ${amounts.join(", ")}`;
 }
 
 /** Throws unless the budget of `parent` has room for `count` new children with these `limits`, so that no class is half invited. */
@@ -53,7 +53,7 @@ export function checkBudget(parent, limits, count) {
   for (const [name, left] of Object.entries(leftOf(asQuota(parent)))) {
     const { say } = LIMITED[name];
     const needed = count * (name === "namespaces" ? 1 : limits[name]);
-    if (needed > left) throw Object.assign(new Error(`This needs ${say(needed)}, but the budget has ${say(left)} left.`), { field: name });
+    if (needed > left) throw Object.assign(new Error(`Budget exceeded: ${say(needed)} needed, ${say(left)} left.`), { field: name });
   }
 }
 
@@ -79,20 +79,20 @@ export function readLimits(elements) {
 /** Asks for one quota for each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
   const done = await ask(`Quota of ${named(spaces, "namespace")}`,
-    [h("p", null, nameList(spaces), "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
+    [h("p", null, nameList(spaces), "Lowering a quota does not delete anything."), limitFields(spaces[0].limits)], "Save",
     (form, ...progress) => {
       const limits = readLimits(form.elements);
       return forEach(spaces, ({ name }) => call("PUT", path("auth", "namespaces", name, "limits"), limits))(form, ...progress);
     });
-  if (done) changed("The quota is saved");
+  if (done) changed(`Updated the quota of ${named(spaces, "namespace")}`);
 }
 
 export async function askBudget({ name, budget }, { changed }) {
   const done = await ask(`Budget of ${name}`, [
     h("p", null, `With a budget, ${name} can invite a class, and use and delete everything in its namespaces. `,
-      "Their quotas together must fit the budget."),
+      "Their combined quotas must fit within the budget."),
     fieldsOf(IN_BUDGET, budget ?? {}),
-    h("p", { class: "hint" }, `Where a field is empty, the quota of ${name} is the budget. Empty all fields to take the budget away.`),
+    h("p", { class: "hint" }, `An empty field defaults to the quota of ${name}. Clear all fields to remove the budget.`),
   ], "Save", ({ elements }) => call("PUT", path("auth", "namespaces", name, "budget"), readLimits(elements)));
-  if (done) changed("The budget is saved");
+  if (done) changed(`Updated the budget of ${name}`);
 }

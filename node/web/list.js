@@ -127,5 +127,5 @@ export function named(items, noun) {
 export const nameList = (items) => items.length > 2 && h("strong", { class: "line" }, items.map(fullName).join(", "));
 
 /** Returns a line that names the snapshots that a deletion includes. */
-export const snapshotLoss = (snapshots) => snapshots.length > 0 && h("span", { class: "line" }, "These snapshots are deleted: ",
+export const snapshotLoss = (snapshots) => snapshots.length > 0 && h("span", { class: "line" }, "These snapshots will be deleted: ",
   snapshots.map(({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` })).join(", "));

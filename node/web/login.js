@@ -45,7 +45,7 @@ export function showLogIn(place, done, { why = "", invitation = null } = {}) {
 
   function onsubmit(event) {
     event.preventDefault();
-    attempt({ namespace: namespace.value.trim(), key: key.value }, "No such namespace, or the key is wrong");
+    attempt({ namespace: namespace.value.trim(), key: key.value }, "Unknown namespace or wrong key");
   }
 
   async function attempt(login, refusal) {

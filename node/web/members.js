@@ -6,7 +6,7 @@ import { field, h } from "./dom.js";
 
 const [NOT_READY, NO_ROOM] = [406, 507];
 const SPARE_DISK = 8; // GB that a first disk has besides its image
-const CHECKS = { created: "it runs", tcp: "it responds on a port", agent: "its agent reports the end of the boot" };
+const CHECKS = { created: "it is running", tcp: "it responds on a port", agent: "its agent reports that it has booted" };
 
 export const checkInWords = (ready) => CHECKS[ready] ?? `it responds on port ${ready.split("/")[1]}`;
 
@@ -39,5 +39,5 @@ export async function checkRoom(request, uuid) {
     const disks = [...request.instance.image ? [{ size: SPARE_DISK }] : [], ...request.instance.disk];
     refusal = await refusalOf({ ...request.instance, image: null, disk: disks.map(({ size }) => ({ size: size || 1 })) });
   }
-  if (refusal?.status === NO_ROOM) throw new Error(`This group does not fit. In a trial with all its members, ${refusal.message}`);
+  if (refusal?.status === NO_ROOM) throw new Error(`Not enough quota or capacity for all members: ${refusal.message}`);
 }

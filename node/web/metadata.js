@@ -12,7 +12,7 @@ function parsed(name, text) {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Error(`The value of ${name} is JSON, like ${STRUCTURED[name] ?? '{"role": "db"} or 7'}`);
+    throw new Error(`The value of ${name} must be JSON, such as ${STRUCTURED[name] ?? '{"role": "db"} or 7'}`);
   }
 }
 
@@ -26,9 +26,9 @@ export function metadataOf({ live, say, act }, at, { metadata }) {
     ["Value", ([, value]) => written(value)],
     ["", ([key, value]) => h("span", { class: "actions" },
       action("Change", () => set(key, value), { class: "quiet", "aria-label": `Change the metadata ${key}` }),
-      action("Delete", () => act(() => call("DELETE", path(...at, "metadata", key)), `The metadata ${key} is deleted`),
+      action("Delete", () => act(() => call("DELETE", path(...at, "metadata", key)), `Deleted metadata ${key}`),
         { class: "quiet danger", "aria-label": `Delete the metadata ${key}` }))],
-  ], Object.entries(metadata), ([key]) => key, "Notes for people and programs, such as an owner."));
+  ], Object.entries(metadata), ([key]) => key, "No metadata. Add notes for people or scripts, such as an owner."));
 
   async function set(key, value) {
     // Several lines stay several lines.
@@ -43,7 +43,7 @@ export function metadataOf({ live, say, act }, at, { metadata }) {
       return call("PUT", path(...at, "metadata", name), { value: isText ? text : parsed(name, text) });
     });
     if (!done) return;
-    say("The metadata is saved");
+    say("Saved the metadata");
     live.refresh();
   }
 }

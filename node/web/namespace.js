@@ -36,11 +36,11 @@ export function showNamespace(place, tools, name) {
     const [newLink, setQuota, ...rare] = namespaceActions(space, tools);
     offer(newLink, setQuota, menu(rare));
     morph(top, managerOf(space), quotaOf(space), budgetOf(space, button("Show the class", () => showClass(name), { class: "quiet" })));
-    morph(keys, history ? keysOf(space, history, tools) : h("p", { class: "card none" }, "The keys cannot be read at the moment."));
+    morph(keys, history ? keysOf(space, history, tools) : h("p", { class: "card none" }, "The list of keys is currently unavailable."));
     instances.hidden = !session.governs(space);
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
   if (!session.managesOthers) return;
-  const show = listInstances(list, tools, h("p", { class: "none" }, "It has none."), { isOfOneNamespace: true });
+  const show = listInstances(list, tools, h("p", { class: "none" }, "No instances."), { isOfOneNamespace: true });
   live.watch(() => getAll("/instances"), (all) => show(all.filter((one) => one.namespace === name)));
 }
 
@@ -54,6 +54,6 @@ const managerOf = ({ parent }) => parent && parent !== session.namespace && h("p
   ", which sets its quota, and can use and delete everything in it, including consoles, files and keys.");
 
 const quotaOf = (space) => h("section", { class: "card" }, h("h2", null, "Quota"),
-  limitsOf(space) || h("p", { class: "none" }, "It has no limits."),
+  limitsOf(space) || h("p", { class: "none" }, "No limits are set."),
   facts([["May reach outside", space.reach && (space.reach.join(", ") || "nothing")], ["Public ports", space.public_ports],
     ["Trusts", space.trust.full.filter((other) => other !== "system").join(", ")]]));

@@ -28,13 +28,14 @@ export function keysOf(space, keys, tools) {
       ["Last used", (key) => time(key.last_used_at) || "not recorded"],
       ["", (key) => mayChange && action("Delete", () => removeKey(space, key, tools),
         { class: "quiet danger", "aria-label": `Delete the key ${key.name}` })],
-    ], keys, (key) => key.name, "It has none, so nobody can log in to it."),
-    keys.length > 0 && h("p", { class: "hint" }, "The last use may be up to an hour later than shown."));
+    ], keys, (key) => key.name, "No keys. Nobody can log in to this namespace."),
+    keys.length > 0 && h("p", { class: "hint" }, "Last-used times can lag by up to an hour."));
 }
 
 async function addKey({ name }, { changed }) {
   const done = await ask(`Add a key to ${name}`, [
-    field("Name of the key", "key_name", { required: true, autocomplete: "off", autofocus: true }, "It replaces a key of the same name"),
+    field("Name of the key", "key_name", { required: true, autocomplete: "off", autofocus: true },
+      "Replaces any existing key with this name"),
     field("Key", "key", { type: "password", required: true, autocomplete: "new-password" }),
     tick("It can only read", "read_only", false),
     field("Days until it expires", "days", { type: "number", min: 1, placeholder: "never" }),
@@ -42,7 +43,7 @@ async function addKey({ name }, { changed }) {
     key_name: elements.key_name.value.trim(), key: elements.key.value, read_only: elements.read_only.checked,
     expires_in: Number(elements.days.value) * DAY || null,
   }));
-  if (done) changed("The key is added");
+  if (done) changed(`Added a key to ${name}`);
 }
 
 /** Names the access that outlasts a key. */
@@ -50,7 +51,7 @@ function describeGrants({ keys, trusts, untraced_keys: untraced }) {
   const granted = [...keys.map(({ namespace, name }) => `the key ${name} of ${namespace}`),
     ...trusts.map(({ namespace, trusted }) => `the trust of ${namespace} in ${trusted}`)];
   return (granted.length > 0 || untraced.length > 0) && h("span", { class: "line notice" },
-    granted.length > 0 && ["This key has set the following, directly or indirectly. They keep working until you delete them:",
+    granted.length > 0 && ["These were set with this key, directly or indirectly, and keep working until you delete them:",
       granted.map((text) => h("strong", { class: "line" }, text))],
     untraced.length > 0 && h("span", { class: "line" }, `It may also have set these keys of unknown origin: ${untraced.join(", ")}`));
 }
@@ -59,11 +60,11 @@ async function removeKey({ name, keys }, key, { changed, say }) {
   const grants = await get(path("auth", "namespaces", name, "key-history", key.name)).catch((error) => { say(error.message, true); });
   if (!grants) return;
   const consequences = [
-    isInUse(key) ? "You are logged in with this key, and will be logged out." : "Everybody who is logged in with this key is logged out.",
-    keys.length === 1 && ` It is the last key: nobody can log in to ${name} until its manager makes a new one.`,
+    isInUse(key) ? "You are logged in with this key, and will be logged out." : "Anyone using this key will be logged out.",
+    keys.length === 1 && ` This is the last key: nobody can log in to ${name} until its manager adds a new one.`,
     describeGrants(grants),
   ];
   const done = await confirm("Delete", `the key ${key.name} of ${name}`, consequences,
     () => call("DELETE", path("auth", "namespaces", name, "keys", key.name)));
-  if (done) changed(`Key ${key.name} is deleted`);
+  if (done) changed(`Deleted key ${key.name}`);
 }

@@ -72,7 +72,7 @@ function actionsForSeveral(tools) {
     ...mayInvite() ? [["New links", askNewLinks], ["Delete", remove]] : []];
   return actions.map(([text, run]) => [text, (spaces) => {
     const others = spaces.filter(({ name }) => name !== "system");
-    return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
+    return others.length > 0 ? run(others, tools) : tools.say("Bulk actions skip the system namespace. Use its own menu");
   }]);
 }
 
@@ -90,9 +90,9 @@ export function namespaceActions(space, tools) {
 
 async function create({ changed }) {
   const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
-    "It has no key until you add one"), "Create",
+    "Nobody can log in to it until you add a key"), "Create",
   ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
-  if (done) changed("The namespace is created");
+  if (done) changed("Created the namespace");
 }
 
 /** Deletes a namespace with all that is in it. Its nodes need a moment for the instances. */
@@ -111,8 +111,8 @@ async function remove(spaces, { changed }) {
   const [instances, snapshots] = await Promise.all(["/instances", "/named-snapshots"].map(contentOf));
   const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
     [nameList(spaces),
-      `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. `,
-      "It cannot be undone.", snapshotLoss(snapshots)],
+      `This deletes ${plural(instances.length, "instance")} and all disk data, groups, networks, images and keys. `,
+      "This cannot be undone.", snapshotLoss(snapshots)],
     // A parent can be deleted only after its children.
     forEach(spaces.toSorted((one, other) => !one.parent - !other.parent), removeOne));
   if (!done) return;

@@ -28,7 +28,7 @@ export function showNetworks(place, tools) {
   const create = () => action("Create network", () => createNetwork(tools), { class: "main" });
   const show = makeList(place, {
     noun: "network", live: tools.live, key: (one) => one.uuid, name: fullName,
-    empty: firstStep("No networks yet", "Your first instance gets a network by itself. Create others to keep instances apart.", create()),
+    empty: firstStep("No networks yet", "A network is created with your first instance. Create more to isolate instances.", create()),
     columns: [
       ["Name", (one) => link(one.name, "networks", one.uuid), (one) => one.name],
       ["State", (one) => badge(one.state), (one) => one.state],
@@ -48,11 +48,11 @@ export function showNetworks(place, tools) {
 async function createNetwork({ changed }) {
   const done = await ask("Create a network", [
     field("Name", "name", { required: true, autocomplete: "off", autofocus: true, maxlength: 255 }),
-    field("Subnet", "netblock", { autocomplete: "off", placeholder: "a free one" },
-      "Such as 10.0.0.0/24. Networks do not see each other"),
-    tick("DHCP gives guests their addresses", "provide_dhcp", true),
+    field("Subnet", "netblock", { autocomplete: "off", placeholder: "automatic" },
+      "For example 10.0.0.0/24. Networks are isolated from each other"),
+    tick("DHCP assigns addresses to guests", "provide_dhcp", true),
     tick("NAT lets guests reach the outside", "provide_nat", true),
-    tick("DNS knows the names of the guests", "provide_dns", false),
+    tick("DNS resolves guest names", "provide_dns", false),
     tick("Guests get an IPv6 address, too", "ipv6", false),
     tick("Guests may use any address among themselves", "any_address", false),
     reachField(null),
@@ -61,14 +61,14 @@ async function createNetwork({ changed }) {
     provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked, ipv6: elements.ipv6.checked,
     provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
   }));
-  if (done) changed("The network is being created");
+  if (done) changed("Creating the network");
 }
 
 async function createLan({ changed }) {
   const spaces = await get("/auth/namespaces").catch(() => [{ name: session.namespace }]);
   const text = (label, name, props, hint) => field(label, name, { autocomplete: "off", autocapitalize: "none", ...props }, hint);
   const done = await ask("Create a LAN network", [
-    h("p", { class: "none" }, "Its guests are hosts on your LAN. They run only on nodes that have the bridge."),
+    h("p", { class: "none" }, "Guests on this network join your LAN directly. They run only on nodes that have the bridge."),
     h("div", { class: "row" }, text("Name", "name", { required: true, autofocus: true }),
       field("Namespace", "namespace",
         { tag: "select", options: spaces.map(({ name }) => h("option", { selected: name === session.namespace }, name)) })),
@@ -83,12 +83,12 @@ async function createLan({ changed }) {
     ...Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim() || undefined])),
     any_address: form.elements.any_address.checked || undefined,
   }));
-  if (done) changed("The network is being created");
+  if (done) changed("Creating the network");
 }
 
 const reachField = (list) =>
   field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
-  "Names and subnets with commas, or the word none");
+  "Comma-separated domain names and subnets, or none");
 
 function reachOf({ reach }) {
   const words = reach.value.split(/[\s,]+/).filter(Boolean);
@@ -98,7 +98,7 @@ function reachOf({ reach }) {
 function menuItems(network, tools) {
   const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
     ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
-      tools.changed("The reach is saved");
+      tools.changed(`Updated the reach of ${fullName(network)}`);
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
 }
@@ -110,7 +110,8 @@ export function showNetwork(place, tools, ref) {
   live.watch(() => get(path("networks", ref)), (network) => {
     rename(fullName(network), badge(network.state));
     offer(network.state === "delete-wait" && mayManage(network) && action("Keep this network", () => act(
-      () => call("POST", path("networks", network.uuid, "undelete")), `Network ${network.name} is kept`), { class: "main" }),
+      () => call("POST", path("networks", network.uuid, "undelete")),
+      `Cancelled the deletion of network ${network.name}`), { class: "main" }),
     menu(menuItems(network, tools)));
     if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, ref));
     const reach = network.provide_nat ? network.reachable : !network.bridge && [];
@@ -138,21 +139,22 @@ function addressesOf(addresses, interfaces, instances) {
       ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
       ["Floating address", (nic) => nic.floating ?? "none"],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
-    ], interfaces, (nic) => nic.uuid, "No instance is in it.")),
+    ], interfaces, (nic) => nic.uuid, "No instances on this network.")),
     h("section", { class: "card" }, h("h2", null, "Other addresses"), table("Other addresses", [
       ["Address", (one) => one.address], ["Kind", (one) => one.type], ["Use", userOf],
-    ], others, (one) => one.address, "It has none.")),
+    ], others, (one) => one.address, "No other addresses.")),
   ];
 }
 
 async function remove(networks, { changed, say }) {
-  if (networks.length === 0) return say("None of these can be deleted");
+  if (networks.length === 0) return say("None of the selected networks can be deleted");
   const names = named(networks, "network");
   const waiting = [];
-  const done = await confirm("Delete", names, [nameList(networks), "A network in use is deleted with the last of its instances."],
+  const done = await confirm("Delete", names,
+    [nameList(networks), "A network that is in use is deleted once its last instance is deleted."],
     forEach(networks, async ({ uuid }) => {
     const left = await call("DELETE", path("networks", uuid));
-    if (left.state === "delete-wait") waiting.push(`Network ${left.name} waits for ${users(left)}`);
+    if (left.state === "delete-wait") waiting.push(`Network ${left.name} will be deleted after ${users(left)}`);
   }));
   if (done && waiting.length === 0) location.hash = "#/networks";
   return done && changed(waiting.slice(0, 3).join(". ") || `Deleted ${names}`);

@@ -17,14 +17,15 @@ const fileName = ({ name }) => h("code", null, name);
 export function whatIsLeft(name, { instances, files }) {
   return h("div", null,
     instances.length + files.length === 0 &&
-      h("p", null, "Nothing in use is left here. ", h("code", null, "sudo sf-node lost-found"),
-        " lists its old disks. To remove the node, type ", h("code", null, "sudo sf-node clear-host --all"), " there."),
+      h("p", null, "Nothing on this node is still in use. ", h("code", null, "sudo sf-node lost-found"),
+        " lists its old disks. To remove the node, run ", h("code", null, "sudo sf-node clear-host --all"), " on it."),
     instances.length > 0 && [
-      h("p", null, `It still has ${plural(instances.length, "instance")}. `,
+      h("p", null, `This node still has ${plural(instances.length, "instance")}. `,
         h("code", null, `sf node drain ${name}`), " shows how to move one."),
       some(instances, (one) => link(fullName(one), "instances", one.uuid))],
     files.length > 0 &&
-      [h("p", null, `An undrained node with disk space has yet to ${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
+      [h("p", null, "Waiting for an undrained node with enough disk space to " +
+        `${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
         `${plural(files.length, "file")}:`), some(files, fileName)]);
 }
 
@@ -34,8 +35,10 @@ export async function askToDelete(name) {
   const last = files.filter((file) => file.last_copy);
   return ask(`Delete node ${name}?`, [
     instances.length > 0 && [h("p", null, `This also deletes ${plural(instances.length, "instance")}:`), some(instances, fullName)],
-    last.length > 0 && [h("p", null, `It has the last replica of ${plural(last.length, "file")}. To lose none, start and drain it first.`),
+    last.length > 0 && [h("p", null, `This node has the last replica of ${plural(last.length, "file")}. `,
+      "To avoid data loss, start and drain it first."),
       some(last, fileName), tick("Accept the loss of these files", "force")],
-    h("p", null, "The machine keeps its access until you type ", h("code", null, "sudo sf-node rotate-secrets"), " on a node."),
+    h("p", null, "The machine keeps its access to the cluster until you run ",
+      h("code", null, "sudo sf-node rotate-secrets"), " on a node."),
   ], "Delete", ({ elements }) => call("DELETE", path("nodes", name), { force: Boolean(elements.force?.checked) }), true);
 }

@@ -42,10 +42,10 @@ export function listNodes(place, tools) {
 
 function actionsFor({ name, drained, state }, { act, changed, say }) {
   const drain = () => act(() => call("POST", path("nodes", name, drained ? "undrain" : "drain")),
-    drained ? `Node ${name} takes instances again` : `Node ${name} takes no new instances`);
+    drained ? `Node ${name} accepts new instances again` : `Node ${name} no longer accepts new instances`);
   const remove = async () => {
     if (!await askToDelete(name).catch((error) => { say(error.message, true); })) return;
-    changed(`Node ${name} is deleted`);
+    changed(`Deleted node ${name}`);
     location.hash = "#/cluster";
   };
   return [action(drained ? "Undrain" : "Drain", drain, { key: "drain" }),

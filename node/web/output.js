@@ -29,7 +29,7 @@ export function screenOf(ref, name) {
   const place = h("div", { class: "screen" });
   let last = null;
   const take = async () => {
-    morph(place, h("p", { role: "status" }, "Taking it …"));
+    morph(place, h("p", { role: "status" }, "Taking a screenshot …"));
     try {
       const blob = await get(path("instances", ref, "screenshot"));
       const picture = await get(path("blobs", blob, "data"), "blob");

@@ -59,7 +59,7 @@ export function makePreview(prefix, taken) {
     for (const [index, { name, input }] of people.entries()) {
       const refuse = (message) => { throw Object.assign(new Error(message), { field: input }); };
       if (people.findIndex((other) => other.name === name) < index) refuse(`Two people would share the namespace ${name}. Rename one.`);
-      if (taken.includes(name)) refuse(`The namespace ${name} exists already. Rename or untick it, or choose "New link" in its menu.`);
+      if (taken.includes(name)) refuse(`The namespace ${name} already exists. Rename or untick it, or choose "New link" in its menu.`);
     }
     return people;
   }

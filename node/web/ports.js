@@ -34,17 +34,17 @@ export function publishedPortsOf(tools, ref) {
           copyButton("Copy", withPort(address, one.port),
             { class: "quiet", "aria-label": `Copy ${withPort(address, one.port)}` })))],
       ["Forwards to port", (one) => one.to],
-      ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Port ${one.port} is closed`),
+      ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Closed port ${one.port}`),
         { class: "quiet", "aria-label": `Close port ${one.port}` })],
-    ], ports, (one) => `${one.interface_uuid} ${one.port}`, "A published port lets others reach a service of the instance.")),
+    ], ports, (one) => `${one.interface_uuid} ${one.port}`, "A published port lets others reach a service on the instance.")),
   () => morph(section));
   return section;
 }
 
 /** Asks for a port, and publishes it at this path. */
 export async function publish(at, { changed }) {
-  const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "Others connect to this port, by TCP or UDP"),
-    field("Port of the instance", "to", PORT, "Leave it empty for the same port"),
+  const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "The port that clients connect to (TCP or UDP)"),
+    field("Port of the instance", "to", PORT, "Leave empty to use the same port"),
     tick("Public: each node forwards it from its own address", "public", false)];
   let port = 0;
   const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
@@ -52,16 +52,16 @@ export async function publish(at, { changed }) {
     const route = elements.public.checked ? at.replace(/ports$/, "public-ports") : at;
     return call("POST", route, { port, to: Number(elements.to.value) || null });
   });
-  if (done) changed(`Port ${port} is published`);
+  if (done) changed(`Published port ${port}`);
 }
 
 /** Asks which ports are to be open at the floating address of `nic`. */
 export async function openPorts(nic, { changed }) {
   const ports = field("Ports", "ports", { autocomplete: "off", autofocus: true, value: nic.open_ports?.join(", "), placeholder: "all" },
-    "Only these let connections in, like 22, 443");
+    "Allow incoming connections only on these ports, for example 22, 443");
   const done = await ask(`Open ports of ${nic.floating}`, ports, "Save", ({ elements }) => {
     const chosen = elements.ports.value.split(/[\s,]+/).filter(Boolean);
     return call("POST", path("interfaces", nic.uuid, "float"), { ports: chosen.length > 0 ? chosen : "all" });
   });
-  if (done) changed("The open ports are saved");
+  if (done) changed(`Updated the open ports of ${nic.floating}`);
 }

@@ -14,7 +14,7 @@ import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
 import { askSnapshots, SNAPSHOT_STATES } from "./snapshots.js";
 
-const UNSAVED = "Data that the guest has not written to its disks yet is lost.";
+const UNSAVED = "Any data that the guest has not yet written to disk will be lost.";
 const isBuilt = (one) => one.power_state !== "initial" && !["deleting", "deleted"].includes(one.status);
 const isOn = (one) => ["running", "paused"].includes(one.status);
 const isReplaceable = (one) => !one.group_uuid && !["starting", "deleting", "deleted"].includes(one.status);
@@ -34,21 +34,22 @@ const ACTIONS = {
   reset: { text: "Force a reboot", verb: "reboothard", done: "Rebooting", fits: (one) => one.status === "running",
     loss: `This is like pressing the reset button. ${UNSAVED}` },
   rebuild: { text: "Rebuild", done: "Rebuilding", fits: isReplaceable, question: askRebuild,
-    needs: "an instance that is built, and in no group" },
+    needs: "a fully created instance that is not in a group" },
   snapshot: { text: "Snapshot", done: "Taking a snapshot of", fits: isBuilt, question: askSnapshots, states: SNAPSHOT_STATES },
   upload: { text: "Upload", done: "Uploaded to", fits: (one) => hasReadyAgent(one) && !one.windows, question: askUpload,
     needs: "a running Linux guest with the agent", states: {} },
-  undo: { text: "Undo the rebuild", done: "Bringing back", fits: (one) => isReplaceable(one) && one.undo_until, question: askUndo },
+  undo: { text: "Undo the rebuild", done: "Undoing the rebuild of", fits: (one) => isReplaceable(one) && one.undo_until,
+    question: askUndo },
   remove: { text: "Delete", done: "Deleting", fits: (one) => !["deleting", "deleted"].includes(one.status),
-    loss: "All data on the disks is lost. Only a snapshot can bring it back.", states: {} },
+    loss: "All data on the disks will be lost. It can only be restored from a snapshot.", states: {} },
 };
 
 const send = ({ verb }, { uuid }) => (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
 
 async function perform(chosen, instances, { act, changed, say, live }) {
   const fitting = instances.filter(chosen.fits);
-  const why = chosen.needs && `it needs ${chosen.needs}`;
-  if (fitting.length === 0) return say(`${chosen.text} is not possible for any of these${why ? `: ${why}` : ""}`);
+  const why = chosen.needs && `requires ${chosen.needs}`;
+  if (fitting.length === 0) return say(`${chosen.text} is not available for the selected instances${why ? `: ${why}` : ""}`);
   const done = `${chosen.done} ${named(fitting, "instance")}`;
   if (instances.length === 1 && !chosen.question && !chosen.loss) return act(() => send(chosen, fitting[0]), done);
   const results = await (chosen.question?.(fitting) ?? sendToAll(chosen, fitting));
@@ -103,5 +104,5 @@ async function askEnd(instance, { changed }) {
   const hours = field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never" });
   const done = await ask(`Delete ${name} later`, hours, "Save", ({ elements }) =>
     call("POST", path("instances", instance.uuid, "deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
-  if (done) changed(`The deadline of ${name} is saved`);
+  if (done) changed(`Updated the deletion time of ${name}`);
 }

@@ -35,8 +35,9 @@ function fateOf(verb, trials) {
   if (withDisks.length === 0) return null;
   const seconds = Math.min(...withDisks.map(({ change }) => change.undo_seconds ?? 0));
   const endsEarlier = verb !== "undo" && withDisks.some(({ instance }) => instance.undo_until);
-  return h("p", null, seconds > 0 ? `Undo brings the present disks back for up to ${duration(seconds)}.` : "This cannot be undone.",
-    endsEarlier && " The disks from before the last rebuild are deleted for good.");
+  return h("p", null,
+    seconds > 0 ? `Undo can restore the current disks for up to ${duration(seconds)}.` : "This cannot be undone.",
+    endsEarlier && " The disks from before the last rebuild will be permanently deleted.");
 }
 
 /** Returns a paragraph for each warning or refusal of the `trials`. Many instances may have the same one. */
@@ -79,7 +80,7 @@ export async function askToReplace(question, instances) {
     if (error) throw error;
     const unseen = warnings.filter((one) => !shown.get(instance).includes(one));
     shown.get(instance).push(...unseen);
-    if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to go on.`);
+    if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to continue.`);
     signal.throwIfAborted();
     const made = await call("POST", routeOf(instance), body);
     followRebuild(instance.uuid, made.uuid);
@@ -90,15 +91,15 @@ export async function askToReplace(question, instances) {
 }
 
 export function askRebuild(instances) {
-  const image = field("Image", "image", { tag: "select", options: h("option", { value: "" }, "The same again") });
+  const image = field("Image", "image", { tag: "select", options: h("option", { value: "" }, "Same image") });
   get("/images?all=true").then((images) => image.lastChild.append(...imageOptions(images)), () => {});
   return askToReplace({ verb: "rebuild", title: `Rebuild ${named(instances, "instance")}?`, button: "Rebuild", content: [
-    h("p", null, "All data on the disks is lost, and they are made from the image again. The name, the addresses and the password stay."),
+    h("p", null, "The disks are recreated from the image, and all their data will be lost. The name, addresses and password are kept."),
     image, h("p", null, "To keep the data, take a snapshot first.")],
   bodyOf: (elements) => ({ image: elements.image?.value || undefined }) }, instances);
 }
 
 export function askUndo(instances) {
   return askToReplace({ verb: "undo", title: `Undo the rebuild of ${named(instances, "instance")}?`, button: "Undo",
-    content: h("p", null, "It gets the disks and settings from before its last rebuild.") }, instances);
+    content: h("p", null, "This restores the disks and settings from before the last rebuild.") }, instances);
 }

@@ -12,14 +12,14 @@ const STEPS = ["Shut down", "Take a snapshot", "Choose the new size"];
 
 /** Returns the index of the present step, its explanation, and its button. */
 function nextStep(instance, snapshots, tools) {
-  if (instance.status !== "off") return [0, "Shut the guest down, so that it writes all its data.", powerButton(instance, tools, true)];
+  if (instance.status !== "off") return [0, "Shut down the guest so that it flushes its data to disk.", powerButton(instance, tools, true)];
   const fresh = snapshots.findLast((one) => one.state === "created" && !one.has_run_since);
   if (fresh) {
-    return [2, `The instance starts again from the snapshot ${fresh.name}. A disk can only grow.`,
+    return [2, `The instance will restart from snapshot ${fresh.name}. Disks can only grow.`,
       action("Choose the size", () => askRestore(fresh, tools, "Resize"), { class: "main" })];
   }
-  if (snapshots.some((one) => one.state === "initial")) return [1, "The snapshot is being taken."];
-  return [1, "A snapshot carries the data over to the new size.",
+  if (snapshots.some((one) => one.state === "initial")) return [1, "The snapshot is in progress."];
+  return [1, "Take a snapshot to carry the data over to the resized instance.",
     action("Take a snapshot", () => takeSnapshot(instance, snapshots, tools), { class: "main" })];
 }
 

@@ -28,11 +28,11 @@ const instanceOf = ({ namespace, instance_name: name }) => fullName({ namespace,
 const ageOf = (snapshot) => [`The snapshot is ${age(snapshot.created_at)} old (`, time(snapshot.created_at), "). "];
 
 const flushNotice = ({ flushed }) => flushed === false &&
-  h("p", { class: "notice" }, "The snapshot may lack the last writes, because the guest did not flush its file systems.");
+  h("p", { class: "notice" }, "The snapshot may be missing recent writes because the guest did not flush its file systems.");
 
 async function restoreLiving(snapshot, button) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
-  const loss = snapshot.has_run_since ? "The guest has run since, and loses what it wrote." : "The guest has not run since.";
+  const loss = snapshot.has_run_since ? "The guest has run since then, and its changes will be lost." : "The guest has not run since then.";
   return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
     content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), overrideFields(snapshot, instance)],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
@@ -41,7 +41,7 @@ async function restoreLiving(snapshot, button) {
 function restoreDeleted(snapshot, button) {
   const name = snapshot.instance_name;
   return askToReplace({ verb: "restore", button, title: `${button} ${instanceOf(snapshot)} from ${snapshot.name}?`, isHarmless: true,
-    content: [h("p", null, ageOf(snapshot), "The deleted instance comes back with its disks, settings and password."),
+    content: [h("p", null, ageOf(snapshot), "The deleted instance will be restored with its disks, settings and password."),
       nameField(name), overrideFields(snapshot)],
     routeOf: () => path("named-snapshots", snapshot.artifact_uuid, "restore"),
     bodyOf: (elements) => ({ name: elements.name?.value, ...readOverrides(elements) }) }, [{ name, uuid: snapshot.instance_uuid }]);
@@ -56,10 +56,10 @@ export async function askRestore(snapshot, { say }, button = "Restore") {
 export async function askClone(snapshot) {
   let made = null;
   const done = await ask(`Clone ${instanceOf(snapshot)} from ${snapshot.name}`, [
-    h("p", null, "The clone has the disks of the snapshot, and its own addresses and host keys."), flushNotice(snapshot),
+    h("p", null, "The clone gets the snapshot's disks, but its own addresses and host keys."), flushNotice(snapshot),
     nameField(`${snapshot.instance_name}-copy`.slice(0, MAX_NAME)), overrideFields(snapshot),
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", value: lastSshKey(snapshot.namespace) },
-      "Without a key, you get a password for the console. The keys on its disks keep working"),
+      "Without a key, a console password is generated. Keys already on the disks keep working"),
   ], "Clone", async ({ elements }) => {
     checkNameIsFree(await getAll("/instances"), { name: elements.name.value, namespace: snapshot.namespace });
     const key = elements.ssh_key.value.trim() || null;

@@ -14,7 +14,7 @@ export const audience = () => (session.isAdmin ? "everybody" : "the class");
 
 export function sharingAction(artifact, { act }) {
   const { uuid, name } = artifact;
-  const [text, route, done] = isShared(artifact) ? ["Stop sharing", "unshare", `${name} is no longer shared`]
-    : [`Share with ${audience()}`, "share", `${name} is shared with ${audience()}`];
+  const [text, route, done] = isShared(artifact) ? ["Stop sharing", "unshare", `Stopped sharing ${name}`]
+    : [`Share with ${audience()}`, "share", `Shared ${name} with ${audience()}`];
   return mayShare(artifact) && action(text, () => act(() => call("POST", path("artifacts", uuid, route)), done));
 }

@@ -10,11 +10,11 @@ import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from 
 import { askClone, askRestore } from "./restore.js";
 
 const PERIOD = 3000; // The list of all snapshots reads the database.
-const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it, also after its instance is deleted.";
+const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it, even after its instance is deleted.";
 
 const stateOf = ({ state, flushed, error_message: why }, copied) =>
   [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why),
-    flushed === false && h("span", { class: "line hint" }, "Not flushed: it may lack the last writes")];
+    flushed === false && h("span", { class: "line hint" }, "Not flushed: recent writes may be missing")];
 const sizeOf = ({ size }) => size > 0 && h("span", { class: "figure" }, bytes(size));
 const titleOf = ({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` });
 const imageAction = (blob, tools, props) => action("Make an image", () => labelBlob(blob, tools), props);
@@ -25,7 +25,7 @@ export function showSnapshots(place, tools) {
     (uuid ? link(name, "instances", uuid, "snapshots") : [name, " ", badge("deleted")]);
   const show = makeList(place, {
     noun: "snapshot", live: tools.live, key: (one) => one.artifact_uuid, name: titleOf,
-    empty: firstStep("No snapshots yet", `${PURPOSE} Take one in the tab Snapshots of an instance.`),
+    empty: firstStep("No snapshots yet", `${PURPOSE} Take one on an instance's Snapshots tab.`),
     columns: [
       ["Instance", instanceOf, (one) => `${one.instance_name} ${one.current_instance_uuid ? "" : "deleted"}`],
       ["Snapshot", (one) => one.name, (one) => one.name],
@@ -78,8 +78,8 @@ async function remove(snapshots, { changed }) {
   const items = snapshots.map((one) => ({ uuid: one.artifact_uuid, name: titleOf(one), route: one.current_instance_uuid
     ? path("instances", one.current_instance_uuid, "named-snapshots", one.name) : path("artifacts", one.artifact_uuid) }));
   const orphans = snapshots.filter((one) => !one.current_instance_uuid).map(titleOf);
-  const loss = orphans.length === 0 ? "Instances keep their present disks."
-    : `The instance of ${orphans.join(", ")} is deleted, so this may be the last copy of its data.`;
+  const loss = orphans.length === 0 ? "Instances keep their current disks."
+    : `The instance of ${orphans.join(", ")} was deleted, so this may be the last copy of its data.`;
   const names = items.length === 1 ? `the snapshot ${items[0].name}` : named(items, "snapshot");
   const done = await confirm("Delete", names, [nameList(items), loss], forEach(items, ({ route }) => call("DELETE", route)));
   if (done) changed(`Deleted ${names}`);
@@ -87,7 +87,7 @@ async function remove(snapshots, { changed }) {
 
 export async function takeSnapshot(instance, others, { changed }) {
   const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
-  if (await askSnapshots([instance], `snapshot-${last + 1}`)) changed("The snapshot is being taken");
+  if (await askSnapshots([instance], `snapshot-${last + 1}`)) changed(`Taking a snapshot of ${fullName(instance)}`);
 }
 
 /** Returns 2027-01-31-1405, which no instance is likely to have yet. */
@@ -96,7 +96,7 @@ const nameOfNow = () => new Date().toLocaleString("sv-SE").replace(" ", "-").rep
 /** Returns the results of forEach(), or false. */
 export async function askSnapshots(instances, value = nameOfNow()) {
   const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value },
-    "A snapshot counts for the quota of its namespace until it is deleted");
+    "A snapshot counts against the namespace's quota until it is deleted");
   const run = forEach(instances, ({ uuid }, { elements }) =>
     call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }));
   return await ask(`Take a snapshot of ${named(instances, "instance")}`, [nameList(instances), name], "Take it", run) && run.results;
@@ -110,10 +110,10 @@ export const SNAPSHOT_STATES =
 export async function labelBlob(blob, { changed }) {
   let name = "";
   const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true },
-    "A name that exists gets this as its new version");
+    "If the name already exists, this becomes its latest version");
   const done = await ask("Name the image", label, "Save", ({ elements }) => {
     name = elements.label.value.trim();
     return call("POST", path("label", name), { blob_uuid: blob });
   });
-  if (done) changed(`The image ${name} is ready`);
+  if (done) changed(`Saved image ${name}`);
 }

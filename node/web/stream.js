@@ -22,7 +22,7 @@ const BOOT_PERIOD = 3000;
 const LONGEST_OUTAGE = 300000;
 const STEADY = 10000; // A connection that ends sooner is part of the same outage.
 // Browsers do not show the node's reason if it refuses a WebSocket.
-const REFUSED = "The node has refused the connection";
+const REFUSED = "The node refused the connection";
 
 /** The login is at hand while it is typed. The prompt may have scrolled away during the boot. */
 function showHelp(place, instance, kind) {
@@ -39,7 +39,7 @@ function showHelp(place, instance, kind) {
 /** The view of `kind`: "console" or "screen". */
 export function showStream(place, { live, rename }, ref, kind) {
   const state = h("div", { class: "connection", role: "status" });
-  const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Ctrl+Alt+Home leaves it.` });
+  const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Press Ctrl+Alt+Home to leave it.` });
   const input = [button("Paste", paste), kind === "screen" ? button("Ctrl-Alt-Del", () => use("pressCtrlAltDel")) : button("Fit", fit)];
   const keys = makeKeys((code) => use("press", code), () => use("focus"));
   let connection = {}; // the present one: its stream, and its view, which is a terminal or a screen
@@ -109,7 +109,7 @@ export function showStream(place, { live, rename }, ref, kind) {
     });
     stream.addEventListener("close", ({ code, reason }) => {
       if (connection.stream !== stream) return;
-      if (code === REGULAR_END) return tell("disconnected", reason || "The instance has closed the connection");
+      if (code === REGULAR_END) return tell("disconnected", reason || "The instance closed the connection");
       if (!openedAt) return outage ? retry(outage) : tell("disconnected", REFUSED);
       const since = outage && Date.now() - openedAt < STEADY ? outage.since : Date.now();
       retry({ since, code, why: reason || "The connection was lost" });
@@ -149,14 +149,14 @@ export function showStream(place, { live, rename }, ref, kind) {
     let text = await navigator.clipboard?.readText().catch(() => "");
     if (!text) {
       await ask("Paste", field("Text", "text", { tag: "textarea", rows: 8, required: true, autofocus: true, spellcheck: "false" },
-        kind === "screen" && "The page types it, as on a US keyboard"), "Paste", ({ elements }) => { text = elements.text.value; });
+        kind === "screen" && "The text is typed using a US keyboard layout"), "Paste", ({ elements }) => { text = elements.text.value; });
     }
     if (text) use("paste", text);
   }
 
   async function fit() {
-    const advice = h("p", null, "The page types a command ", h("code", null, "stty"), " that tells the guest the size of this window. ",
-      "So the guest must show the prompt of a shell. Do this again whenever long lines overwrite themselves.");
+    const advice = h("p", null, "This types an ", h("code", null, "stty"), " command that tells the guest the size of this window. ",
+      "The guest must be at a shell prompt. Repeat this whenever long lines wrap incorrectly.");
     await ask("Fit the console to the window", advice, "Type it", () => remember(connection.sizeItem, connection.view.fit()));
     use("focus");
   }

@@ -18,7 +18,7 @@ export async function uploadFile({ changed }) {
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
       "A disk image or an ISO"),
     field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" },
-      "An image of this name gets a new version"),
+      "If an image with this name exists, this adds a new version"),
     progress,
   ], "Upload", async ({ elements }, signal) => {
     name = elements.name.value.trim();
@@ -31,7 +31,7 @@ export async function uploadFile({ changed }) {
     }).finally(() => morph(progress));
   });
   if (!done) return;
-  changed(`${name} is uploaded`);
+  changed(`Uploaded ${name}`);
 }
 
 function suggest({ target }) {

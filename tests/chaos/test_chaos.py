@@ -145,7 +145,7 @@ class Chaos(ThreeNodes):
         """The group has its members, with the addresses that they had at first, if there is room."""
         group = self.nodes[0].client().call("GET", "/groups/herd")
         if not group["complete"]:
-            return [] if "no node has room" in (group["problem"] or "") else [f"the group is not complete: {group}"]
+            return [] if "no node has capacity" in (group["problem"] or "") else [f"the group is not complete: {group}"]
         return [] if self.herd() == self.places else [f"the group has {self.herd()}, and had {self.places}"]
 
     def not_served(self):

@@ -62,12 +62,12 @@ TEST_CASE("BoundedCalls: without an answer, a call is abandoned, and only its ke
   const auto stuck = calls.Run<int>("a", server.Call(1));
   REQUIRE(!stuck);
   CHECK(stuck.error().code == Code::kUnavailable);
-  CHECK_THAT(stuck.error().message, Contains("no answer within 0.02 s about a"));
+  CHECK_THAT(stuck.error().message, Contains("no answer within 0.02 s (a)"));
 
   const auto refused = calls.Run<int>("a", Seven);
   REQUIRE(!refused);
   CHECK(refused.error().code == Code::kUnavailable);
-  CHECK_THAT(refused.error().message, Contains("earlier call about a"));
+  CHECK_THAT(refused.error().message, Contains("earlier request (a)"));
   CHECK(Admits(calls, "b"));
 
   server.LetGo();
@@ -98,7 +98,7 @@ TEST_CASE("BoundedCalls: the number of stuck calls is limited", "[bounded_calls]
   CHECK(!calls.Run<int>("b", server.Call(2)));
   const auto refused = calls.Run<int>("c", Seven);
   REQUIRE(!refused);
-  CHECK_THAT(refused.error().message, Contains("2 earlier calls"));
+  CHECK_THAT(refused.error().message, Contains("2 earlier requests"));
   server.LetGo();
   WaitUntilNoneIsAbandoned(calls);
   CHECK(Admits(calls, "c"));

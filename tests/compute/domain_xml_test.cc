@@ -245,7 +245,7 @@ TEST_CASE("CheckDomainTemplate: a copy without the lines for arm64 serves only a
   std::string path;
   CHECK(CheckOwn(text, path));
   CHECK_THAT(CheckOwn(text, path, sf::Architecture::kArm64).error().message,
-             Contains("lacks the lines in {{#arm64}}"));
+             Contains("is missing the sections {{#arm64}}"));
 }
 
 TEST_CASE("DomainXml: only virtio disks use the I/O thread") {

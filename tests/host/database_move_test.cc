@@ -37,7 +37,7 @@ TEST_CASE("Database move: rows can be copied meanwhile, but neither read nor cha
   const auto refused = Migrate(store.database);  // as by a node that starts
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kUnavailable);
-  CHECK_THAT(refused.error().message, Contains("is moving"));
+  CHECK_THAT(refused.error().message, Contains("is being moved"));
   CHECK(PartsOf(store.database) == before);
 
   REQUIRE(PutTablesBack(store.database));

@@ -366,7 +366,7 @@ TEST_CASE("Database: it works with fewer connections if the server refuses more"
       const auto refused = second.Query("SELECT 1");
       REQUIRE_FALSE(refused);
       CHECK(refused.error().code == Code::kUnavailable);
-      CHECK_THAT(refused.error().message, Contains("no more connections"));
+      CHECK_THAT(refused.error().message, Contains("refuses further connections"));
       return {};
     });
   }));

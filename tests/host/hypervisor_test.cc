@@ -306,7 +306,7 @@ TEST_CASE("Hypervisor: calls to a frozen libvirtd time out", "[host]") {
     return !result && result.error().code == sf::Code::kUnavailable ? result.error().message : "";
   };
   for (int i = 0; i < 3; ++i) {  // The connection that there was, and others that are to be made.
-    const char* const expected = i == 0 ? "no answer within 0.3 s" : "earlier call";
+    const char* const expected = i == 0 ? "no answer within 0.3 s" : "earlier request";
     CHECK_THAT(reason(hasty.List()), Contains(expected));
     CHECK_THAT(reason(hasty.PowerOff(domain.spec.id)), Contains(expected));
   }

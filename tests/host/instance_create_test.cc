@@ -21,7 +21,7 @@ TEST_CASE(
   CHECK((used.cpus == 0 && used.memory_mb == 0 && used.disk_gb == 2));
   const auto refused = store.Record(store.Wanted());
   CHECK(CodeOf(refused) == Code::kNoCapacity);
-  CHECK_THAT(refused.error().message, Contains("2 GB of disk: 2 of 3 are taken"));
+  CHECK_THAT(refused.error().message, Contains("2 of 3 GB of disk in use, 2 more needed"));
   REQUIRE(store.instances.RequestDelete(id));
   REQUIRE(store.instances.Deleted(id));
   CHECK(store.Record(store.Wanted()));
@@ -47,7 +47,9 @@ TEST_CASE("InstanceStore: nodes that are full or gone are skipped, and the event
 
   const auto refused = store.instances.Create(store.Wanted(), store.Ranked({"n2", "n3"}));
   CHECK(CodeOf(refused) == Code::kNoCapacity);
-  CHECK_THAT(refused.error().message, Contains("n2") && Contains("n3 has no room for 1 cpus"));
+  CHECK_THAT(refused.error().message,
+             Contains("n2") &&
+                 Contains("not enough capacity on node n3: 1 of 1 CPUs in use, 1 more needed"));
   REQUIRE(store.nodes.SetDrained(NodeId("n3"), true));
   CHECK_THAT(store.instances.Create(store.Wanted(), store.Ranked({"n3"})).error().message,
              Contains("n3 is drained"));

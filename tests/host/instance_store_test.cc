@@ -93,7 +93,7 @@ TEST_CASE(
 TEST_CASE("InstanceStore: of sixteen concurrent creates, five succeed if there is room for five",
           "[host]") {
   const auto [room, noun] =
-      GENERATE(table<Capacity, const char*>({{{5, 10'000, 10'000}, "cpus"},
+      GENERATE(table<Capacity, const char*>({{{5, 10'000, 10'000}, "CPUs"},
                                              {{99, 5 * 64 + 63, 99}, "MB of memory"},
                                              {{99, 10'000, 5 * 2 + 1}, "GB of disk"}}));
   TestStore store(room);
@@ -102,7 +102,8 @@ TEST_CASE("InstanceStore: of sixteen concurrent creates, five succeed if there i
   for (const auto& result : results) {
     if (result) continue;
     CHECK(result.error().code == Code::kNoCapacity);
-    CHECK_THAT(result.error().message, Contains("node n1 has no room") && Contains(noun));
+    CHECK_THAT(result.error().message,
+               Contains("not enough capacity on node n1") && Contains(noun));
   }
   CHECK(store.Count("SELECT COUNT(*) FROM instances") == 5);
   CHECK(store.Count("SELECT COUNT(*) FROM instance_disks") == 5);

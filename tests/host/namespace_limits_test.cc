@@ -27,8 +27,8 @@ TEST_CASE("Limits: of many creates at once, on several nodes, exactly as many su
     if (result) continue;
     CHECK(result.error().code == Code::kNoCapacity);
     CHECK_THAT(result.error().message,
-               Contains("namespace web would exceed its limit for instances: 10 allowed, 10 in "
-                        "use, 1 more requested; most is used by box, box"));
+               Contains("instance quota exceeded in namespace web: 10 of 10 used, "
+                        "1 more requested; used by box, box"));
   }
   CHECK(store.namespaces.Use(store.web)->at("cpus") == 10);
 }
@@ -43,8 +43,8 @@ TEST_CASE("Limits: a lower limit changes nothing that exists, and only its own r
   const auto refused = store.Record(store.Wanted());
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().message,
-             Contains("limit for MB of memory: 100 allowed, 128 in use, 64 more requested; most is "
-                      "used by box (64), box (64)"));
+             Contains("memory quota exceeded in namespace web: 128 of 100 MB used, 64 MB more "
+                      "requested; used by box (64), box (64)"));
   CHECK(store.networks.Create(store.WantedNetwork()));
 
   REQUIRE(store.namespaces.SetLimits(store.web, {}));
@@ -85,7 +85,8 @@ TEST_CASE("Limits: what is uploaded counts once, and cached images do not", "[ho
   REQUIRE(store.namespaces.SetLimits(store.web, {{"disk", 4}}));
   const auto refused = publish("big");
   REQUIRE_FALSE(refused);
-  CHECK_THAT(refused.error().message, Contains("limit for GB of disk: 4 allowed, 5 needed"));
+  CHECK_THAT(refused.error().message,
+             Contains("disk quota exceeded in namespace web: 5 GB needed, 4 GB allowed"));
   REQUIRE(store.namespaces.SetLimits(store.web, {{"disk", 5}}));
   REQUIRE(publish("big"));
   REQUIRE(publish("again"));
@@ -124,7 +125,7 @@ TEST_CASE("NodeStore: older nodes are named before something is used that they i
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kConflict);
   CHECK(refused.error().reason == Reason::kUpgradeNeeded);
-  CHECK_THAT(refused.error().message, Contains("would ignore that: n2."));
+  CHECK_THAT(refused.error().message, Contains("does not support this feature: n2."));
   REQUIRE(store.nodes.Beat(NodeId("n2")));
   CHECK(store.nodes.CheckAllKnow(store::kSharingSchema));
 }

@@ -136,7 +136,7 @@ TEST_CASE(
       gateways.insert(network->floating_gateway);
     } else {
       CHECK(network.error().code == Code::kNoCapacity);
-      CHECK_THAT(network.error().message, Contains("all floating addresses are taken"));
+      CHECK_THAT(network.error().message, Contains("all floating addresses are in use"));
     }
   }
   CHECK(gateways.size() == 5);

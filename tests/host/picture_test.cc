@@ -315,7 +315,7 @@ TEST_CASE("CurrentPicture: Fresh() refuses the rows of another cluster", "[host]
   REQUIRE(store.cluster.Replace("id", "c1", "c2"));
   const auto refused = current.Fresh();
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().message == "the database belongs to another cluster than c1");
+  CHECK(refused.error().message == "the database does not belong to cluster c1");
   REQUIRE(store.database.Execute("DELETE FROM cluster"));
   CHECK_FALSE(current.Fresh());
 }

@@ -60,7 +60,7 @@ void CheckPing(Docker& docker, const std::string& container, const WantedNetwork
       docker.Run(container, PingCommand(sf::NetworkId("other"), ToString(network.gateway)));
   REQUIRE_FALSE(none);
   CHECK(none.error().code == sf::Code::kNotReady);
-  CHECK_THAT(none.error().message, Catch::Matchers::Contains("other is not served"));
+  CHECK_THAT(none.error().message, Catch::Matchers::Contains("other are currently unavailable"));
 }
 
 }  // namespace

@@ -57,11 +57,11 @@ TEST_CASE("JoinTokenStore: a token is valid once, and for an hour", "[host]") {
   };
   REQUIRE(store.join_tokens.Add("one"));
   REQUIRE(store.join_tokens.Add("late"));
-  CHECK_THAT(refusal("other"), Catch::Matchers::Contains("has not made the token"));
+  CHECK_THAT(refusal("other"), Catch::Matchers::Contains("the token was not issued"));
   const auto uses =
       Race(8, [&](int i) { return store.join_tokens.Use("one", NodeId(fmt::format("n{}", i))); });
   CHECK(Succeeded(uses) == 1);
-  CHECK_THAT(refusal("one"), Catch::Matchers::Contains("was used by node n"));
+  CHECK_THAT(refusal("one"), Catch::Matchers::Contains("was already used by node n"));
   store.Age("join_tokens", "expires_at", 3600);
   CHECK_THAT(refusal("late"), Catch::Matchers::Contains("has expired"));
   CHECK(store.Count("SELECT COUNT(*) FROM join_tokens WHERE digest IN ('one', 'late')") == 0);

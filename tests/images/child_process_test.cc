@@ -33,7 +33,7 @@ TEST_CASE("ChildProcess: after a timeout, the child has ended") {
                {.deadline = 1s});
   REQUIRE(!late);
   CHECK(late.error().code == Code::kTimeout);
-  CHECK_THAT(late.error().message, Contains("longer than 1 s"));
+  CHECK_THAT(late.error().message, Contains("timed out after 1 s"));
   CHECK_FALSE(std::filesystem::exists(directory / "survived"));
 }
 

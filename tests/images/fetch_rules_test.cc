@@ -105,7 +105,7 @@ TEST_CASE("FetchRules: IMAGE_ALLOW overrides the defaults, and IMAGE_DENY overri
   CHECK_THAT(FetchRefusal(rules, "notinside.example.com", "::1"), Contains("loopback"));
   CHECK(FetchRefusal(rules, "MIRROR", "::1").empty());
   CHECK_THAT(FetchRefusal(rules, "mirror", "10.1.2.3"),
-             Contains("IMAGE_DENY lists as '10.1.0.0/16'") && Contains("10.1.2.3"));
+             Contains("IMAGE_DENY entry '10.1.0.0/16'") && Contains("10.1.2.3"));
   CHECK_THAT(FetchRefusal(rules, "x", "127.0.0.9"), Contains("IMAGE_DENY"));
   CHECK_THAT(FetchRefusal(rules, "x", "::ffff:127.0.0.9"), Contains("IMAGE_DENY"));
   CHECK_THAT(FetchRefusal(rules, "x", "64:ff9b::10.1.0.1"), Contains("IMAGE_DENY"));

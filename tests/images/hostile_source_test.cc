@@ -151,7 +151,7 @@ TEST_CASE("Hostile source: a body that is still incomplete after resuming is ref
   };
   const auto fetched = cache.Fetch({source.server.Url("/image"), std::nullopt}, shorten, {});
   REQUIRE(!fetched);
-  CHECK_THAT(fetched.error().message, Contains("602000 of 1048576 bytes came"));
+  CHECK_THAT(fetched.error().message, Contains("received 602000 of 1048576 bytes"));
 }
 
 TEST_CASE("Hostile source: a server that always closes early is given up after some attempts") {
@@ -159,7 +159,7 @@ TEST_CASE("Hostile source: a server that always closes early is given up after s
   const Error error = source.Refusal({.body = Disk(), .cut_after = 600'000});
   CHECK(error.code == Code::kUnavailable);
   CHECK_THAT(error.message, Contains("closed the connection") &&
-                                Contains("600000 of 1048576 bytes came") &&
+                                Contains("received 600000 of 1048576 bytes") &&
                                 Contains("attempt 3 of 3"));
   CHECK(source.Requests() == 3);
 }
@@ -174,19 +174,20 @@ TEST_CASE("Hostile source: a stalled transfer is given up") {
                                       .cuts = 1 << 30,
                                       .stall = true});
   CHECK(error.code == Code::kTimeout);
-  CHECK_THAT(error.message, Contains("stalled") && Contains("of 1048576 bytes came"));
+  CHECK_THAT(error.message,
+             Contains("stalled") && Contains("; received ") && Contains("of 1048576 bytes"));
 }
 
 TEST_CASE("Hostile source: a 404 is final, and a 500 is retried") {
   Source source;
   const Error missing = source.Refusal({.status = 404});
   CHECK(missing.code == Code::kNotFound);
-  CHECK_THAT(missing.message, Contains("answered 404"));
+  CHECK_THAT(missing.message, Contains("returned 404"));
   CHECK(source.Requests() == 1);
 
   const Error broken = source.Refusal({.status = 500});
   CHECK(broken.code == Code::kUnavailable);
-  CHECK_THAT(broken.message, Contains("answered 500") && Contains("attempt 3 of 3"));
+  CHECK_THAT(broken.message, Contains("returned 500") && Contains("attempt 3 of 3"));
   CHECK(source.Requests() == 4);
 }
 
@@ -197,7 +198,7 @@ TEST_CASE("Hostile source: endless redirects, and redirects to files, are refuse
   CHECK(source.Requests() == 6);
   CHECK_THAT(
       source.Refusal({.status = 301, .headers = {{"Location", "file:///etc/passwd"}}}).message,
-      Contains("neither http nor https"));
+      Contains("a protocol other than http or https"));
 }
 
 TEST_CASE("Hostile source: a server that is down is an error") {
@@ -209,10 +210,10 @@ TEST_CASE("Hostile source: a server that is down is an error") {
 TEST_CASE("Hostile source: a wrong Content-Length is an error") {
   Source source;
   CHECK_THAT(source.Refusal({.body = Disk(), .claimed_length = 2 << 20}).message,
-             Contains("1048576 of 2097152 bytes came"));
+             Contains("received 1048576 of 2097152 bytes"));
   const Error huge = source.Refusal({.body = Disk(), .claimed_length = std::uint64_t{1} << 62});
   CHECK(huge.code == Code::kTooLarge);
-  CHECK_THAT(huge.message, Contains("4611686018427387904 bytes exceed the limit of 8388608"));
+  CHECK_THAT(huge.message, Contains("4611686018427387904 bytes exceeds the limit of 8388608"));
   CHECK_THAT(source.Refusal({.body = Disk(), .claimed_length = 100}).message,
              Contains("not a disk image"));
 }
@@ -249,9 +250,9 @@ TEST_CASE("Hostile source: a gzip bomb is refused") {
 TEST_CASE("Hostile source: a qcow2 with a backing file or a data file is refused") {
   Source source;
   const std::string backed = test::Qcow2(1 << 20, "/etc/passwd");
-  CHECK_THAT(source.Refusal({.body = backed}).message, Contains("names a backing file"));
+  CHECK_THAT(source.Refusal({.body = backed}).message, Contains("has a backing file"));
   CHECK_THAT(source.Refusal({.body = test::Compressed("zstd", backed)}).message,
-             Contains("names a backing file"));
+             Contains("has a backing file"));
   std::string with_data_file = test::Qcow2(1 << 20);
   with_data_file[79] = 1 << 2;
   CHECK_THAT(source.Refusal({.body = with_data_file}).message, Contains("external data file"));
@@ -287,7 +288,7 @@ TEST_CASE("Hostile source: garbage, an empty body and other formats are refused"
   CHECK_THAT(source.Refusal({.body = test::Qcow2(1 << 20).substr(0, 100'000)}).message,
              Contains("L1 table lies outside"));
   CHECK_THAT(source.Refusal({.body = test::Compressed("gzip", Disk()).substr(0, 500)}).message,
-             Contains("compression is broken"));
+             Contains("compressed data is corrupt"));
 }
 
 }  // namespace

@@ -66,7 +66,8 @@ TEST_CASE("ImageFile: a truncated qcow2 is refused, wherever it was cut") {
     for (const std::size_t left :
          {whole.size() - (128 << 10), whole.size() / 2, whole.size() / 8}) {
       CAPTURE(compressed, left);
-      CHECK_THAT(FileRefusal(whole.substr(0, left)), Contains("cut off") || Contains("outside of"));
+      CHECK_THAT(FileRefusal(whole.substr(0, left)),
+                 Contains("truncated") || Contains("outside of"));
     }
   }
 }
@@ -88,7 +89,7 @@ TEST_CASE("ImageFile: for another format, the error names it and says how to con
   is(With(0, "KDMV"), "VMDK");
   is(With(0, std::string("QED\0", 4)), "QED");
   CHECK_THAT(FileRefusal(With(0, "vhdxfile")), Contains("the VHDX image"));
-  CHECK_THAT(FileRefusal(With(0, "conectix")), Contains("the VHD image is cut off"));
+  CHECK_THAT(FileRefusal(With(0, "conectix")), Contains("the VHD image is truncated"));
 }
 
 TEST_CASE("ImageFile: a qcow2 that refers to another file is refused without opening that file") {

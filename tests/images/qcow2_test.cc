@@ -122,8 +122,8 @@ TEST_CASE("Qcow2: references to other files and encryption are found in the head
 }
 
 TEST_CASE("Qcow2: a header that contradicts itself or its file is refused") {
-  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 1)), Contains("version is 1"));
-  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 4)), Contains("version is 4"));
+  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 1)), Contains("unsupported qcow2 version 1"));
+  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 4)), Contains("unsupported qcow2 version 4"));
   CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 8)), Contains("2^8"));
   CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 22)), Contains("2^22"));
   CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 0xffffffff)), Contains("cluster size"));
@@ -141,9 +141,9 @@ TEST_CASE("Qcow2: a header that contradicts itself or its file is refused") {
   CHECK_THAT(HeaderRefusal(WithNumber(72, 8, 1 << 1)), Contains("marked corrupt"));
   CHECK_THAT(HeaderRefusal(WithNumber(72, 8, std::uint64_t{1} << 40)),
              Contains("unknown features"));
-  CHECK_THAT(HeaderRefusal(WithNumber(96, 4, 7)), Contains("contradicts"));
-  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 105)), Contains("contradicts"));
-  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 0xfffffff8)), Contains("contradicts"));
+  CHECK_THAT(HeaderRefusal(WithNumber(96, 4, 7)), Contains("inconsistent"));
+  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 105)), Contains("inconsistent"));
+  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 0xfffffff8)), Contains("inconsistent"));
   CHECK_THAT(HeaderRefusal(WithNumber(104, 8, 0x00000001'ffffffff)), Contains("extension"));
 }
 

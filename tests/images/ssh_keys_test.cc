@@ -38,7 +38,7 @@ TEST_CASE("SshKeys: files are read like authorized_keys, with any line ends") {
 TEST_CASE("SshKeys: the error says what a text is instead of a public key") {
   CHECK_THAT(KeyRefusal("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNza\n"),
              Contains("a private key") && Contains(".pub") && !Contains("b3Bl"));
-  CHECK_THAT(KeyRefusal("PuTTY-User-Key-File-3: ssh-ed25519\n"), Contains("private key of PuTTY"));
+  CHECK_THAT(KeyRefusal("PuTTY-User-Key-File-3: ssh-ed25519\n"), Contains("PuTTY private key"));
   CHECK_THAT(KeyRefusal("---- BEGIN SSH2 PUBLIC KEY ----\n"), Contains("ssh-keygen -i -f"));
   CHECK_THAT(KeyRefusal("-----BEGIN PUBLIC KEY-----\n"), Contains("ssh-keygen -i -m PKCS8"));
   CHECK_THAT(KeyRefusal("# none yet\n"), Contains("no public key"));

@@ -77,23 +77,23 @@ TEST_CASE("Services: every text is parsed back to the same value") {
 TEST_CASE("Services: the error for an invalid network says what is wrong") {
   CHECK_THAT(ErrorWith("/vni", 0), Contains("VNI"));
   CHECK_THAT(ErrorWith("/vni", 1 << 24), Contains("VNI"));
-  CHECK_THAT(ErrorWith("/vni", -1), Contains("vni is of the wrong kind"));
-  CHECK_THAT(ErrorWith("/vni", 1ULL << 40), Contains("vni is of the wrong kind"));
-  CHECK_THAT(ErrorWith("/dhcp", 1), Contains("dhcp is of the wrong kind"));
+  CHECK_THAT(ErrorWith("/vni", -1), Contains("vni has the wrong type"));
+  CHECK_THAT(ErrorWith("/vni", 1ULL << 40), Contains("vni has the wrong type"));
+  CHECK_THAT(ErrorWith("/dhcp", 1), Contains("dhcp has the wrong type"));
   CHECK_THAT(ErrorWith("/mtu", 100), Contains("MTU"));
   CHECK_THAT(ErrorWith("/uuid", "../../etc/passwd"), Contains("UUID"));
   CHECK_THAT(ErrorWith("/gateway", "10.2.0.1"), Contains("gateway"));
   CHECK_THAT(ErrorWith("/domain", "a.b\nport=1"), Contains("domain"));
   CHECK_THAT(ErrorWith("/hosts/0/mac", "02:00:00:00:00:0g"), Contains("MAC"));
-  CHECK_THAT(ErrorWith("/hosts/0/mac", "02:00:00:00:00:02"), Contains("twice"));
-  CHECK_THAT(ErrorWith("/hosts/0/address", "10.1.0.11"), Contains("twice"));
-  CHECK_THAT(ErrorWith("/hosts/0/address", "10.1.0.1"), Contains("twice"));
+  CHECK_THAT(ErrorWith("/hosts/0/mac", "02:00:00:00:00:02"), Contains("duplicate"));
+  CHECK_THAT(ErrorWith("/hosts/0/address", "10.1.0.11"), Contains("duplicate"));
+  CHECK_THAT(ErrorWith("/hosts/0/address", "10.1.0.1"), Contains("duplicate"));
   CHECK_THAT(ErrorWith("/hosts/0/address", "10.2.0.1"), Contains("not in 10.1.0.0/24"));
   CHECK_THAT(ErrorWith("/hosts/0/name", "a,b"), Contains("label"));
   CHECK_THAT(ErrorWith("/records/0/name", "a/b"), Contains("host name"));
-  CHECK_THAT(ErrorWith("/floating/0", json::object()), Contains("no outside"));
+  CHECK_THAT(ErrorWith("/floating/0", json::object()), Contains("outside is missing"));
   CHECK_THAT(ParseWantedNetwork("{").error().message, Contains("not JSON"));
-  CHECK_THAT(ParseWantedNetwork("{}").error().message, Contains("no uuid"));
+  CHECK_THAT(ParseWantedNetwork("{}").error().message, Contains("uuid is missing"));
 }
 
 // During an upgrade, the daemon and sf-services have different releases for a moment. A daemon that

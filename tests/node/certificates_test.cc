@@ -78,10 +78,10 @@ TEST_CASE("Certificates: missing, damaged and publicly readable files are refuse
   Files files;
   CHECK(files.Refusal() == "none");
   ::chmod(files.config.api_tls_key.c_str(), 0640);
-  CHECK_THAT(files.Refusal(), Contains("node.key may be read by others than its owner"));
+  CHECK_THAT(files.Refusal(), Contains("node.key is accessible by other users"));
   ::chmod(files.config.api_tls_key.c_str(), 0600);
   test::WriteFile(files.config.api_tls_ca, "nothing");
-  CHECK_THAT(files.Refusal(), Contains("API_TLS_CA ") && Contains("holds no certificate"));
+  CHECK_THAT(files.Refusal(), Contains("API_TLS_CA ") && Contains("contains no PEM certificate"));
   std::filesystem::remove(files.config.api_tls_ca);
   CHECK_THAT(files.Refusal(), Contains("ca.pem: No such file"));
   std::filesystem::remove(files.config.api_tls_cert);
@@ -120,7 +120,7 @@ TEST_CASE("Certificates: Concern() names problems for the operator") {
   CHECK(concern("IP:192.0.2.1", days(15)).empty());
   CHECK(concern("IP:192.0.2.1", days(13)) == "it expires soon");
   CHECK(concern("IP:192.0.2.1", days(-1)) == "it has expired");
-  CHECK_THAT(concern("DNS:n1,IP:192.0.2.2", days(90)), Contains("not for 192.0.2.1"));
+  CHECK_THAT(concern("DNS:n1,IP:192.0.2.2", days(90)), Contains("not valid for 192.0.2.1"));
 }
 
 }  // namespace

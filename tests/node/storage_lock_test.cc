@@ -18,7 +18,8 @@ TEST_CASE("StorageLock: a second daemon is refused as long as the first one runs
   const auto second = StorageLock::Take(folder);
   REQUIRE_FALSE(second);
   CHECK(second.error().code == Code::kConflict);
-  CHECK_THAT(second.error().message, Catch::Contains("another sf-node uses " + folder.string()));
+  CHECK_THAT(second.error().message,
+             Catch::Contains("another sf-node is using " + folder.string()));
   first.reset();
   CHECK(StorageLock::Take(folder));
   std::filesystem::remove_all(folder);

@@ -109,15 +109,16 @@ def test_a_node_renews_its_certificate(first):
 
 def test_wrong_tokens_are_refused(first, second, noted):
     token, spare = noted.token, noted.spare
-    refuses("half a token is refused", second, f"sf-node join {token[:60]}", "not a whole token")
+    refuses("half a token is refused", second, f"sf-node join {token[:60]}", "invalid or incomplete token")
     stranger = token[:-4] + ("0000" if token[-4:] != "0000" else "1111")
     refuses("a token of another cluster is refused", second, f"sf-node join {stranger}", "for another cluster")
-    refuses("one that was never made is refused", second, f"sf-node join {'0' * 32}{token[32:]}", "has not made the token")
+    refuses("one that was never made is refused", second, f"sf-node join {'0' * 32}{token[32:]}",
+            "token was not issued by this cluster")
     does("an hour passes", first, f"{SQL} -e 'UPDATE join_tokens SET expires_at = expires_at - 3600 ORDER BY expires_at DESC LIMIT 1'")
     refuses("a late token is refused", second, f"sf-node join {spare}", "has expired")
     other = "arm64" if os.uname().machine == "x86_64" else "amd64"
     refuses("a machine of another architecture is refused, and its token stays valid", second,
-            f"sf-node join --guest-architecture {other} {token}", f"would run {other} guests: a cluster has one")
+            f"sf-node join --guest-architecture {other} {token}", f"would run {other} guests: a cluster cannot mix")
 
 
 def test_a_machine_joins_through_its_firewall(first, second, noted):
@@ -129,7 +130,7 @@ def test_a_machine_joins_through_its_firewall(first, second, noted):
     for machine in (first, second):
         wait_for(lambda machine=machine: machine.run("sf-node members").stdout.count(" alive ") == 2, 60,
                  f"{machine.name} sees both nodes", lambda: machine.run("sf-node members").stdout)
-    refuses("it does not join twice", second, f"sf-node join {token}", "is a node of the cluster")
+    refuses("it does not join twice", second, f"sf-node join {token}", "is already a node of cluster")
 
 
 def test_instances_run_on_both_nodes(first, second):
@@ -219,7 +220,8 @@ def test_nodes_leave_without_losing_data(first, second, noted):
     does("then it leaves", second, "sf-node clear-host --all")
     does("and the file stays", first, "sf --local artifact download only /only && grep second /only")
     wait_for(lambda: sf(first, "node list").stdout.count("second") == 0, 60, "the other node has forgotten it")
-    refuses("a token that was used is refused", second, f"sf-node join {noted.token}", "was used by node second")
+    refuses("a token that was used is refused", second, f"sf-node join {noted.token}",
+            "was already used by node second")
     token = token_in(does("another is made", first, "sf-node setup"))
     does("by which it joins again", second, f"sf-node join --no-database {token}")
     refuses("the database is not deleted by mistake", first, "sf-node clear-host --all", "nothing was changed", typed="yes\n")

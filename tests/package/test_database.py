@@ -99,7 +99,7 @@ def test_a_second_replica_joins(machines):
     first.run(f"mv {GALERA} {GALERA}.away")
     does("the link of the mesh exists, but wg cannot configure it", first, "ip link add sf-wg-13003 type bridge")
     said = does("a machine becomes the first node, with a database without copies", first, "sf-node setup --yes")
-    check("and without an encryption that would not work", "in clear: wg " in said, said)
+    check("and without an encryption that would not work", "is not encrypted: wg " in said, said)
     first.run("ip link delete sf-wg-13003")
     does("the database is used", first, "sf namespace set-metadata system before copies")
     writable = "runuser -u sf-database -- test -w /srv/shakenfist/database/*upgrade_info"
@@ -112,7 +112,7 @@ def test_a_second_replica_joins(machines):
     if LONG:
         time_changes(first, 1)
     said = does("the second machine joins", second, f"sf-node join {token_in(setup)}")
-    check("and has a copy of the database", "copy 2 of the database" in said, said)
+    check("and has a copy of the database", "replica 2 of the database" in said, said)
     wait_ready((first, second), 2)
     check("with all that was there", '"before"' in second.run("sf namespace get-metadata system").stdout)
     begin_to_write(second)
@@ -144,7 +144,7 @@ def test_a_replica_without_its_state_is_copied_again(machines):
 def test_three_replicas_survive_the_loss_of_one(machines):
     first, second, third = machines
     said = does("a third machine joins", third, f"sf-node join {token_in(does('a token', first, 'sf-node setup'))}")
-    check("and has the last copy", "copy 3 of the database" in said, said)
+    check("and has the last copy", "replica 3 of the database" in said, said)
     wait_ready(machines, 3)
     (_, shown), = manual.session(manual.section("Replicas"))
     wait_for(lambda: not manual.misfits(shown, first.run("sf-node database").stdout, figures=False), 90,
@@ -211,7 +211,7 @@ def test_a_full_replica_stops_only_if_two_others_have_space(machines):
     time.sleep(10)  # It looks at its disk every 4 s.
     does("so a full one stays", first, "! journalctl -u sf-database | grep 'two others can go on'")
     third.leave_room(100 << 30)
-    comes("it stops when two others have space", second, f"sf-node database | grep '{first.address} *waits'")
+    comes("it stops when two others have space", second, f"sf-node database | grep '{first.address} *waiting'")
     comes("the status names it", second, "sf status | grep 'missing on first'")
     goes_on(second, machines, "the others go on")
     first.leave_room(100 << 30)
@@ -269,8 +269,8 @@ def test_the_replicas_find_each_other_after_a_power_cut(machines):
     first.boot()
     try_closed_port(first)
     second.boot()
-    wait_for(lambda: "waits for the others" in first.run("sf-node database").stdout, 60, "two machines wait for the third",
-             lambda: log_of(machines))
+    wait_for(lambda: "waiting for the others" in first.run("sf-node database").stdout, 60,
+             "two machines wait for the third", lambda: log_of(machines))
     for machine in (first, second):
         does(f"{machine.name} answers reads meanwhile", machine, "sf node list")
     done = [machine.run("sf-node database recover --yes") for machine in (first, second)]

@@ -169,7 +169,7 @@ class Life:
         for machine in self.members:
             self.type(machine, "systemctl stop sf-node")
         with self.writing:
-            if "is as it was at" in self.type(self.members[0], "sf-node restore --replace -", True, typed=text):
+            if "Restored cluster" in self.type(self.members[0], "sf-node restore --replace -", True, typed=text):
                 self.announced.update(self.acknowledged[known:])
         for machine in self.members:
             self.type(machine, "systemctl start sf-node")

@@ -104,7 +104,7 @@ def test_a_single_node_restarts_and_others_join(farm: Farm) -> None:
     farm.first.run("touch /run/reboot-required")
     said = farm.desk.run(f"script -qec '{farm.reboot}' /dev/null", typed="n\n").stdout
     check("a terminal is warned of a pause, and can decline",
-          "database will pause" in said and "Go ahead?" in said and "draining" not in said, said)
+          "database will pause" in said and "Continue?" in said and "draining" not in said, said)
     does("the second joins", farm.second, f"sf-node join {token}")
     does("the third joins", farm.third, f"sf-node join {token_in(farm.first.run('sf-node setup').stdout)}")
     login = json.loads(farm.first.run("cat ~/.shakenfist").stdout)
@@ -122,7 +122,7 @@ def test_a_job_runs(job: Job) -> None:
 def test_only_due_services_restart(farm: Farm) -> None:
     farm.second.run(REPLACE.format("/usr/sbin/mariadbd"))
     farm.third.run(f"{REPLACE.format('/usr/bin/sf-node')}; touch /boot/vmlinuz-next")
-    for notice in ("second.*restart is due.*mariadbd", "third.*restart is due.*sf-node", "third.*vmlinuz-next"):
+    for notice in ("second.*restart required.*mariadbd", "third.*restart required.*sf-node", "third.*vmlinuz-next"):
         comes(f"the status says: {notice}", farm.desk, f"sf status | grep 'Notice: .*{notice}'")
     farm.third.run("rm /boot/vmlinuz-next")  # The shared kernel keeps its time of boot.
     before = farm.services()
@@ -162,7 +162,8 @@ def test_an_interrupted_reboot_is_repeated_and_spares_jobs(farm: Farm, job: Job)
     check("only the operator's drain remains", farm.drained() == {"second"})
     comes("the guest has its disk", farm.desk, "sf instance execute box 'cat /boot/note' | grep precious")
     comes("the group has its member", farm.desk, "sf node instances third | grep 'pool.* on '")
-    comes("nothing is due", farm.desk, "sf status >/said; grep Database /said && ! grep 'is due' /said")
+    comes("nothing is due", farm.desk,
+          "sf status >/said; grep Database /said && ! grep -E '(restart|reboot) required' /said")
 
 
 def test_a_later_drain_of_the_operator_remains(farm: Farm) -> None:

@@ -68,7 +68,8 @@ def full_followers(cluster: Cluster) -> Iterator[None]:
 
 
 def await_step_back(cluster: Cluster, machine: Machine) -> None:
-    cluster.wait(lambda: has_logged(machine, "the database waits: it needs"), f"{machine.name} steps back")
+    cluster.wait(lambda: has_logged(machine, "the database waits: the replica needs"),
+                 f"{machine.name} steps back")
 
 
 def await_failed_change(cluster: Cluster, machine: Machine) -> None:
@@ -99,7 +100,7 @@ def test_two_full_followers_do_not_outvote_the_writer(new_cluster: NewCluster, n
 def test_power_cut_while_the_writer_is_alone(cluster: Cluster) -> None:
     n1 = cluster.machines[0]
     with cluster.in_use(), full_followers(cluster):
-        cluster.wait_for_problem(n1, "1 of 3 replicas.* only one disk")
+        cluster.wait_for_problem(n1, "1 of 3 database replicas.* only one disk")
         cluster.wait(lambda: cluster.ledger.change(n1), "the writer goes on alone")
         cut_power(*cluster.machines)
         cluster.wait(lambda: cluster.ledger.change(n1), "it does so after the power cut, too")
@@ -111,7 +112,7 @@ def test_full_transfer_from_a_full_donor(cluster: Cluster) -> None:
     with unwatched(n3), full_disk(n3):
         does("it asks for a full transfer", n2, "systemctl start sf-database")
         cluster.wait(lambda: has_logged(n2, "tries again"), "the transfer fails")
-        cluster.wait_for_problem(n1, "[12] of 3 replicas.* n2")
+        cluster.wait_for_problem(n1, "[12] of 3 database replicas.* n2")
     with cluster.in_use():
         cluster.wait(lambda: is_synced(n2), "the transfer is repeated", 300)
 
@@ -124,7 +125,8 @@ def test_power_cut_after_a_full_node_has_rebooted(cluster: Cluster) -> None:
         with cluster.in_use(), disk:
             reboot(n3)
             comes("its replica has looked at the disk", n3,
-                  "journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sf-database) | grep 'it needs'")
+                  "journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sf-database)"
+                  " | grep 'the replica needs'")
             cut_power(n1, n2, n3)
             cluster.wait(lambda: is_synced(n1) and is_synced(n2) and cluster.ledger.change(n1), "the others start")
 
@@ -196,7 +198,8 @@ def test_daemon_restarts_on_a_full_disk(new_cluster: NewCluster, size: int) -> N
     with cluster.in_use(), full_disk(node):
         await_failed_change(cluster, node)
         does("the daemon starts", node, "timeout 120 systemctl restart sf-node")
-        comes("it names the disk on its socket", node, f"sf --local status | grep '{node.name}: .*GB of disk are free'")
+        comes("it names the disk on its socket", node,
+              f"sf --local status | grep '{node.name}: .*GB of disk space free'")
         does("it has started only once", node, "systemctl show -P NRestarts sf-node | grep -x 0")
     cluster.wait(lambda: local_api.read_text() != before, "local commands get the token of the new daemon")
 
@@ -207,7 +210,7 @@ def test_slow_writer_is_desynced_and_keeps_its_vote(new_cluster: NewCluster, nex
     n1, n2, n3 = cluster.machines
     with cluster.in_use(), slow_disk(n1):
         await_desync(cluster, n1)
-        cluster.wait_for_problem(n2, "2 of 3 replicas.* behind on n1")
+        cluster.wait_for_problem(n2, "2 of 3 database replicas.* behind on n1")
         cluster.wait_for_problem(n2, "n1: .*desynced")
         assert cluster.ledger.share_of_next(150) >= 0.95
         assert n2.run("sf-node database").returncode != 0, "sf-upgrade would go on"
@@ -271,7 +274,7 @@ def test_remedy_for_a_link_that_drops_packets(cluster: Cluster, dropped: str) ->
 
     def others_work() -> bool:
         for node in (n1, n2):
-            if node.run("sf-node database").stdout.count("waits for the others") == 2:
+            if node.run("sf-node database").stdout.count("waiting for the others") == 2:
                 print(node.run("sf-node database recover --yes"))
         return all(cluster.ledger.change(node) for node in (n1, n2) * 25)
 

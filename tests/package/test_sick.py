@@ -107,7 +107,7 @@ class Trial:
             names, printed = {one["name"] for one in named}, self.home.run("sf status").stdout
             if harm and not named:
                 return "the status does not name the node"
-            if fault.costs_replica and not ("2 of 3 copies answer" in printed and "DatabaseCopyMissing" in names):
+            if fault.costs_replica and not ("2 of 3 replicas ready" in printed and "DatabaseCopyMissing" in names):
                 return "the status does not name the replica"
             if any(one["remedy"] not in printed for one in named):
                 return "sf and the page differ"

@@ -120,7 +120,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
     if (known != keys->second.end()) found = *known;
   }
   if (!found && !hashes_.Take(name_space, kHashPatience)) {
-    found = Fail(Code::kUnavailable, "too many log-ins at once");
+    found = Fail(Code::kUnavailable, "too many concurrent logins");
   } else if (!found) {
     std::set<std::string> tried;  // The picture and the database mostly have the same keys.
     found = FindKey(
@@ -177,12 +177,12 @@ Result<Auth::Claims> Auth::Verify(const std::string& token) const {
     if (now > claims.at("exp").get<std::int64_t>())
       return Fail(Code::kUnauthorized, "token refused: token expired");
     if (now < claims.value("nbf", now))
-      return Fail(Code::kUnauthorized, "token refused: it is not valid yet; is a clock wrong?");
+      return Fail(Code::kUnauthorized, "token refused: not valid yet; check the nodes' clocks");
     const json subject = json::parse(claims.at("sub").get<std::string>());
     return Claims{NamespaceId(subject.at(0).get<std::string>()), subject.at(1).get<std::string>(),
                   claims.at("nonce").get<std::string>()};
   } catch (const json::exception&) {
-    return Fail(Code::kUnauthorized, "token refused: not one of ours");
+    return Fail(Code::kUnauthorized, "token refused: invalid claims");
   }
 }
 
@@ -195,13 +195,13 @@ Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::
   const auto text = DecodeBase64(credentials);
   const std::size_t colon = text ? text->find(':') : std::string::npos;
   if (colon == std::string::npos) {
-    return Fail(Code::kUnauthorized, "Basic needs base64 of NAMESPACE:KEY");
+    return Fail(Code::kUnauthorized, "invalid Basic credentials: expected NAMESPACE:KEY in base64");
   }
   const NamespaceId name_space(text->substr(0, colon));
   if (!MayTry(name_space, source)) {
     return Because(
         Reason::kTooManyRequests,
-        Fail(Code::kUnavailable, "too many wrong log-ins from {}; try again later", source));
+        Fail(Code::kUnavailable, "too many failed logins from {}; try again later", source));
   }
   const NamespaceKey key = TRY(FindSecret(name_space, text->substr(colon + 1), source));
   return CallerOf(name_space, key);
@@ -215,7 +215,7 @@ Result<Caller> Auth::Authenticate(std::string_view authorization, const std::str
       std::min(authorization.find_first_not_of(' ', space), authorization.size()));
   if (http::EqualIgnoringCase(scheme, "Basic")) return AuthenticateByKey(authorization, source);
   if (!http::EqualIgnoringCase(scheme, "Bearer")) {
-    return Fail(Code::kUnauthorized, "no bearer token; get one by POST /auth");
+    return Fail(Code::kUnauthorized, "missing bearer token; get one with POST /auth");
   }
   if (authorization.size() > kMaxTokenBytes) {
     return Fail(Code::kUnauthorized, "token refused: too long");

@@ -48,13 +48,14 @@ Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
   // The token is genuine, so it has the claims of Sign(), or those of another release.
   try {
     if (claims->at("to") != self_.value) {
-      return Fail(Code::kUnauthorized, "node token refused: it is for node {}, and this is {}",
+      return Fail(Code::kUnauthorized,
+                  "node token refused: issued for node {}, but this is node {}",
                   claims->at("to").get<std::string>(), self_);
     }
     const std::int64_t age = ToMilliseconds(now) - claims->at("at").get<std::int64_t>();
     if (std::chrono::abs(std::chrono::milliseconds(age)) > kTolerance) {
       return Fail(Code::kUnauthorized,
-                  "node token refused: it is {:.1f} s old; is the clock of {} or of {} wrong?",
+                  "node token refused: it is {:.1f} s old; check the clocks of {} and {}",
                   static_cast<double>(age) / 1000, claims->at("from").get<std::string>(), self_);
     }
     Caller caller = {NamespaceId(claims->at("namespace").get<std::string>()),
@@ -66,7 +67,7 @@ Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
     }
     return caller;
   } catch (const json::exception&) {
-    return Fail(Code::kUnauthorized, "node token refused: it lacks a claim");
+    return Fail(Code::kUnauthorized, "node token refused: a claim is missing");
   }
 }
 

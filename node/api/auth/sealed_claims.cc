@@ -59,7 +59,7 @@ Result<json> OpenClaims(const ClusterKeys& keys, Sealed purpose, std::string_vie
            sodium_memcmp(mac.data(), expected.data(), mac.size()) == 0;
   });
   if (!genuine) {
-    return Fail(Code::kUnauthorized, "it was not made for this request with a key of this cluster");
+    return Fail(Code::kUnauthorized, "not issued by this cluster for this request");
   }
   return json::parse(FromBase64Url(claims), nullptr, /*allow_exceptions=*/false);
 }

@@ -46,7 +46,7 @@ Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time
   if (!claims) return Fail(Code::kUnauthorized, "ticket refused: {}", claims.error().message);
   try {
     if (claims->at("until").get<std::int64_t>() < ToSeconds(now)) {
-      return Fail(Code::kUnauthorized, "ticket refused: it was valid for {} s; ask for another one",
+      return Fail(Code::kUnauthorized, "ticket refused: expired after {} s; request a new one",
                   kLifetime.count());
     }
     Ticket ticket;
@@ -65,7 +65,7 @@ Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time
     ticket.key_nonce = claims->value("key_nonce", "");
     return ticket;
   } catch (const json::exception&) {
-    return Fail(Code::kUnauthorized, "ticket refused: it lacks a claim");
+    return Fail(Code::kUnauthorized, "ticket refused: a claim is missing");
   }
 }
 

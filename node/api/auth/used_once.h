@@ -30,9 +30,9 @@ class UsedOnce {
       in_order_.pop_front();
     }
     if (used_.size() >= most_) {
-      return Fail(Code::kUnauthorized, "too many came within {} s", lifetime_.count());
+      return Fail(Code::kUnauthorized, "too many requests within {} s", lifetime_.count());
     }
-    if (!used_.insert(token).second) return Fail(Code::kUnauthorized, "it was used before");
+    if (!used_.insert(token).second) return Fail(Code::kUnauthorized, "already used");
     in_order_.emplace_back(now, token);
     return {};
   }

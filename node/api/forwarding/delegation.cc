@@ -56,11 +56,10 @@ Result<std::optional<http::Response>> Delegation::Try(const Route& route,
   if (answer) return ToResponse(*std::move(answer));
   PassOver(*member, answer.error());
   if (!client.WasSent() || route.endpoint.form == Form::kRead) return std::nullopt;
-  return WithUnknownOutcome(
-      Fail(Code::kUnavailable,
-           "this call was passed to node {}, which did not answer; the change may or may not "
-           "have been made",
-           member->name));
+  return WithUnknownOutcome(Fail(Code::kUnavailable,
+                                 "this request was forwarded to node {}, which did not respond; "
+                                 "the change may or may not have been made",
+                                 member->name));
 }
 
 }  // namespace sf::api

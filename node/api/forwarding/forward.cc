@@ -26,13 +26,13 @@ template <class Ask>
 auto AskNode(const NodeId& node, Slots& slots, Ask ask) -> decltype(ask()) {
   if (!slots.Take()) {
     return Fail(Code::kUnavailable,
-                "too many requests are waiting for other nodes; only node {} can answer this one",
+                "too many requests are waiting for other nodes; only node {} can handle this one",
                 node);
   }
   auto answer = ask();
   slots.GiveBack();
   if (answer) return answer;
-  return Fail(Code::kUnavailable, "node {} does not answer: {}", node, answer.error().message);
+  return Fail(Code::kUnavailable, "node {} is not responding: {}", node, answer.error().message);
 }
 
 }  // namespace
@@ -52,24 +52,24 @@ http::Response ToResponse(HttpResponse answer) {
 
 Result<http::Response> KnownThere(const NodeId& node, http::Response answer) {
   if (answer.status != 404 || ErrorText(answer.body) != "path not found") return answer;
-  return Fail(Code::kConflict, "node {} has an older release that cannot do this: upgrade it first",
-              node);
+  return Fail(Code::kConflict,
+              "node {} runs an older release that does not support this; upgrade it first", node);
 }
 
 Result<std::string> ApiUrlOf(const ClusterView& cluster, const NodeId& node) {
   const MemberView* const member = cluster.Find(node);
   if (member == nullptr) {
-    return Fail(Code::kUnavailable, "only node {} can answer this, and it is not in the cluster",
-                node);
+    return Fail(Code::kUnavailable,
+                "only node {} can handle this request, but it is not in the cluster", node);
   }
   if (member->state >= gossip::MemberState::kUnreachable) {
-    return Fail(Code::kUnavailable, "only node {} can answer this, and it {} {}", node,
+    return Fail(Code::kUnavailable, "only node {} can handle this request, but it {} {}", node,
                 member->state == gossip::MemberState::kLeft ? "has" : "is",
                 ToString(member->state));
   }
   if (!member->advert || member->advert->identity.api_port == 0) {
     return Fail(Code::kUnavailable,
-                "only node {} can answer this, and the address of its API is not known yet", node);
+                "only node {} can handle this request, but its API address is not known yet", node);
   }
   const gossip::Identity& identity = member->advert->identity;
   return fmt::format("{}://{}:{}", identity.api_tls ? "https" : "http",
@@ -80,7 +80,7 @@ Result<http::BodyStream> Forward::Stream(const NodeId& node, const Call& call,
                                          std::uint64_t bytes) {
   if (!call.caller.via.empty()) {
     return Fail(Code::kUnavailable,
-                "node {} forwarded this request here, but only node {} can answer it",
+                "node {} forwarded this request here, but only node {} can handle it",
                 call.caller.via, node);
   }
   HttpDownload download;
@@ -124,18 +124,18 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
                                   const http::ByteSink& sink) {
   if (!free_.Take()) {
     return Fail(Code::kUnavailable,
-                "too many requests are waiting for other nodes; only node {} has this", node);
+                "too many requests are waiting for other nodes; only node {} has this data", node);
   }
   std::optional<Error> refusal;
   const auto on_head = [&](const HttpHead& head) {
     const std::string length = head.Header("content-length");
     if (head.status != 200) {
-      refusal = Error{Code::kUnavailable, fmt::format("node {} answers {}", node, head.status)};
-    } else if (length != std::to_string(download.max_bytes)) {
       refusal =
-          Error{Code::kUnavailable,
-                fmt::format("node {} has {} bytes, and not the {} that its row says: ask again",
-                            node, length, download.max_bytes)};
+          Error{Code::kUnavailable, fmt::format("node {} returned HTTP {}", node, head.status)};
+    } else if (length != std::to_string(download.max_bytes)) {
+      refusal = Error{Code::kUnavailable,
+                      fmt::format("node {} has {} bytes, but the database records {}; try again",
+                                  node, length, download.max_bytes)};
     }
     return !refusal;
   };
@@ -144,7 +144,7 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
   if (refusal) return tl::unexpected(*refusal);
   if (!done && done.error().code == Code::kCorrupt) return tl::unexpected(done.error());
   if (!done) {
-    return Fail(Code::kUnavailable, "node {} does not answer: {}", node, done.error().message);
+    return Fail(Code::kUnavailable, "node {} is not responding: {}", node, done.error().message);
   }
   return {};
 }
@@ -153,7 +153,7 @@ Result<HttpRequest> Forward::Onward(const NodeId& node, const http::Request& req
                                     const Caller& caller) const {
   if (!caller.via.empty()) {
     return Fail(Code::kUnavailable,
-                "node {} forwarded this request here, but only node {} can answer it", caller.via,
+                "node {} forwarded this request here, but only node {} can handle it", caller.via,
                 node);
   }
   const std::string url = TRY(ApiUrlOf(*cluster_(), node));
@@ -187,9 +187,10 @@ Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
                 ErrorText(answer.body));
   }
   if (answer.head.status == kUnknownMethodStatus) {
-    return Because(Reason::kUpgradeNeeded,
-                   Fail(Code::kConflict,
-                        "node {} has an older release, which cannot do this: upgrade it", node));
+    return Because(
+        Reason::kUpgradeNeeded,
+        Fail(Code::kConflict,
+             "node {} runs an older release that does not support this; upgrade it first", node));
   }
   return ToResponse(std::move(answer));
 }

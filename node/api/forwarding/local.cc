@@ -36,11 +36,11 @@ Result<T> LocalInstances::OnWorker(const InstanceId& instance, std::function<Res
   std::future<Result<T>> done = promise->get_future();
   if (!workers_.Submit(instance.value,
                        [promise, job = std::move(job)] { promise->set_value(job()); })) {
-    return Fail(Code::kUnavailable, "node {} is stopping or has too much to do", self_);
+    return Fail(Code::kUnavailable, "node {} is stopping or overloaded", self_);
   }
   if (done.wait_for(kDeadline) != std::future_status::ready) {
-    return Fail(Code::kTimeout, "node {} did not finish this for instance {} within {} s", self_,
-                instance, kDeadline.count());
+    return Fail(Code::kTimeout, "node {} did not finish the operation on instance {} within {} s",
+                self_, instance, kDeadline.count());
   }
   // A pool that stops destroys the job, and the promise with it.
   try {
@@ -84,7 +84,7 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   if (Error& error = done.error();
       error.code == Code::kUnavailable || error.code == Code::kTimeout) {
     error.message += fmt::format("; instance {} may still {}", instance.spec.name,
-                                 power.wanted == 1 ? "start" : "be switched off");
+                                 power.wanted == 1 ? "start" : "power off");
   }
   return done;
 }
@@ -102,8 +102,8 @@ Result<std::string> LocalInstances::OpenScreen(const Instance& instance,
   if (IsLoopback(screen_host_) && !own_addresses_().contains(viewer)) {
     return Fail(
         Code::kConflict,
-        "screens listen on {} of node {} only: set CONSOLE_ADDRESS there to an address that "
-        "you reach, and switch the instance off and on; or open the screen on the node",
+        "screens listen only on {} of node {}: set CONSOLE_ADDRESS there to an address that you "
+        "can reach, then power the instance off and on; or open the screen on the node",
         screen_host_, self_);
   }
   const auto screen = TRY(OnWorker<compute::Screen>(instance.uuid, [this, id = instance.uuid] {

@@ -49,14 +49,16 @@ Result<void> PeerBlobs::Read(const NodeId& node, const BlobId& blob, std::uint64
   const auto on_head = [&](const HttpHead& head) {
     const std::string length = head.Header("content-length");
     if (head.status == http::ToStatus(Code::kNotReady)) {
-      refusal = Error{Code::kNotReady, fmt::format("node {} serves others first", node)};
+      refusal = Error{Code::kNotReady, fmt::format("node {} is serving other nodes first", node)};
       std::istringstream names(head.Header("x-receivers"));
       for (std::string name; std::getline(names, name, ',');) receivers.emplace_back(name);
     } else if (head.status != kOkStatus) {
-      refusal = Error{Code::kUnavailable, fmt::format("node {} answers {}", node, head.status)};
+      refusal =
+          Error{Code::kUnavailable, fmt::format("node {} returned HTTP {}", node, head.status)};
     } else if (length != std::to_string(bytes)) {
-      refusal = Error{Code::kCorrupt, fmt::format("node {} has {} bytes, and its row says {}", node,
-                                                  length, bytes)};
+      refusal = Error{
+          Code::kCorrupt,
+          fmt::format("node {} has {} bytes, but the database records {}", node, length, bytes)};
     }
     return !refusal;
   };

@@ -59,9 +59,10 @@ struct Streams::Readers {
   Result<void> CheckIsFree(const InstanceId& instance) const {
     const auto found = present.find(instance);
     if (found == present.end()) return {};
-    return InField("take", Fail(Code::kConflict,
-                                "{} uses the console; to take it over, add \"take\" (sf: --take)",
-                                found->second->user));
+    return InField(
+        "take",
+        Fail(Code::kConflict, "{} is using the console; to take it over, add \"take\" (sf: --take)",
+             found->second->user));
   }
 };
 
@@ -209,7 +210,7 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
   ticket.takes_over = request.take;
   TRY(control::CheckIsCreated(instance));
   if (instance.power_state == "off") {
-    return Fail(Code::kConflict, "instance {} is off", instance.spec.name);
+    return Fail(Code::kConflict, "instance {} is powered off", instance.spec.name);
   }
   ticket.node = instance.node;
   ticket.instance = instance.uuid;
@@ -227,7 +228,7 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
   } else if (to == "screen") {
     ticket.to = Ticket::To::kScreen;
   } else {
-    return Fail(Code::kInvalid, "to is {:.40}; it can be console, screen, or tcp/PORT", to);
+    return Fail(Code::kInvalid, "to must be console, screen or tcp/PORT, not '{:.40}'", to);
   }
   return TicketView{"/streams/" + ticket.Seal(*keys_(), system_clock::now()),
                     Ticket::kLifetime.count()};
@@ -239,7 +240,8 @@ Result<void> Streams::AddTcpTarget(const Call& call, const Instance& instance, s
   const std::size_t at = to.find('@');
   const auto port = ToNumber<std::uint16_t>(to.substr(0, at));
   if (!port || *port == 0) {
-    return Fail(Code::kInvalid, "to: {:.40} is no port, like tcp/22 or tcp/22@NETWORK", to);
+    return Fail(Code::kInvalid,
+                "to: invalid port '{:.40}': expected a target like tcp/22 or tcp/22@NETWORK", to);
   }
   std::string wanted;
   if (at != std::string_view::npos) {
@@ -262,7 +264,7 @@ Result<void> Streams::AddTcpTarget(const Call& call, const Instance& instance, s
   ticket.address = TRY(IpAddress::Parse(nic->ipv4));
   ticket.node = cluster_()->role.holder;
   if (ticket.node.value.empty()) {
-    return Fail(Code::kNotReady, "no node serves the networks yet");
+    return Fail(Code::kNotReady, "there is no network node yet");
   }
   return {};
 }
@@ -271,14 +273,14 @@ Result<http::Response> Streams::Open(const Call& call) {
   const http::Request& request = call.request;
   const std::string_view key = request.Header("Sec-WebSocket-Key");
   if (!http::EqualIgnoringCase(request.Header("Upgrade"), "websocket") || key.empty()) {
-    http::Response refusal = http::ErrorResponse(426, "this path only speaks WebSocket");
+    http::Response refusal = http::ErrorResponse(426, "this path requires a WebSocket connection");
     refusal.headers = {{"Upgrade", "websocket"}};
     return refusal;
   }
   const std::string& text = call.names.at(0);
   const Ticket ticket = TRY(Ticket::Open(*keys_(), text, system_clock::now()));
   if (!slots_->Take()) {
-    return Fail(Code::kUnavailable, "node {} has {} open streams, and takes no more", self_,
+    return Fail(Code::kUnavailable, "node {} has reached its limit of {} open streams", self_,
                 kMostOpen);
   }
   const std::shared_ptr<void> slot(nullptr, [slots = slots_](void*) { slots->GiveBack(); });

@@ -97,7 +97,7 @@ ordered_json Answers(const Route& route, Schemas& schemas) {
   }
   if (route.dry_run_answer != nullptr) {
     // A choice of two schemas would make each real answer awkward in a generated client.
-    done["description"] = "Done. With dry_run, the answer has the schema in x-dry-run.";
+    done["description"] = "Done. With dry_run, the response has the schema in x-dry-run.";
     done["x-dry-run"] = schemas.Of(*route.dry_run_answer, Direction::kAnswer);
   }
   ordered_json answers = {{"200", done}};

@@ -103,7 +103,7 @@ ordered_json Schemas::DefineObject(const Shape& shape, Direction direction) {
   }
   if (shape.has_dry_run_answer) {
     schema["properties"]["dry_run"]["description"].get_ref<std::string&>() +=
-        ". A generated client cannot parse that answer; POST /dry-run has a typed one";
+        ". A generated client cannot parse that response; POST /dry-run returns a typed one";
   }
   return schema;
 }

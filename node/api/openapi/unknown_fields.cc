@@ -53,8 +53,7 @@ void WarnOfUnknown(const Shape& known, const json& given, const std::string& whe
       std::ranges::sort(names);
       const std::string typed = name.substr(0, kLongestName);
       const std::string near = NearestWord(names, Lowered(typed));
-      call.warnings.push_back(fmt::format("the field {}{} is unknown, and has no effect{}", where,
-                                          typed,
+      call.warnings.push_back(fmt::format("unknown field {}{} is ignored{}", where, typed,
                                           near.empty() ? "" : "; did you mean " + near + "?"));
     }
   }
@@ -65,14 +64,15 @@ Result<void> CheckDryRun(const Shape& known, const Call& call) {
   const auto is_dry_run = [](const std::string& name) { return LettersOf(name) == "dryrun"; };
   for (const auto& [name, value] : call.request.query) {
     if (is_dry_run(name) && value != "false")
-      return WrongField("dry_run", "is in the query; send it in the body");
+      return WrongField("dry_run", "must be in the request body, not in the query string");
   }
   if (known.Find("dry_run") != nullptr) return {};
   for (const auto& [name, value] : call.body.items()) {
     if (is_dry_run(name) && !value.is_null() && value != false)
-      return WrongField("dry_run", "is not a field of this call{}",
-                        call.request.path == "/dry-run" ? ", which changes nothing anyway"
-                                                        : "; POST /dry-run tries more calls");
+      return WrongField("dry_run", "is not supported by this endpoint{}",
+                        call.request.path == "/dry-run"
+                            ? ", which changes nothing anyway"
+                            : "; POST /dry-run supports more operations");
   }
   return {};
 }
@@ -83,9 +83,9 @@ Result<void> CheckExpiry(const Shape& known, const json& body) {
   for (const auto& [name, value] : body.items()) {
     if (known.Find(name) != nullptr || value.is_null() || !LettersOf(name).starts_with("expir"))
       continue;
-    return WrongField(name.substr(0, kLongestName),
-                      "is unknown; send expires_in with seconds from now, or expiry with seconds "
-                      "since 1970");
+    return WrongField(
+        name.substr(0, kLongestName),
+        "is not a known field; use expires_in (seconds from now) or expiry (seconds since 1970)");
   }
   return {};
 }
@@ -112,7 +112,8 @@ Result<void> CheckFieldNames(const Route& route, Call& call) {
   }
   WarnOfUnknown(known, call.body, "", call, route.endpoint.TakesNamespace());
   if (call.request.method != "GET" && has_query_fields) {
-    call.warnings.emplace_back("the query has no effect: send its fields in the body");
+    call.warnings.emplace_back(
+        "the query string has no effect: send its fields in the request body");
   }
   return {};
 }

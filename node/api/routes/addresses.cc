@@ -13,12 +13,11 @@ std::vector<std::string> UserOf(const Interface& interface) {
 void AddFixed(const Network& network, std::vector<AddressView>& list) {
   const Netblock& block = network.netblock;
   const bool floating = network.uuid == kFloatingNetwork;
-  list.push_back(
-      {ToString(block.network()), "network", UserOf(network), "names the network itself"});
+  list.push_back({ToString(block.network()), "network", UserOf(network), "the network address"});
   list.push_back({ToString(network.lan ? network.lan->router : block.gateway()), "gateway",
                   UserOf(network), floating ? "reserved for an outside router" : "the router"});
   list.push_back(
-      {ToString(block.broadcast()), "broadcast", UserOf(network), "reaches all its instances"});
+      {ToString(block.broadcast()), "broadcast", UserOf(network), "the broadcast address"});
   if (network.lan) {
     list.push_back({ToString(network.lan->service_address()), "network", UserOf(network),
                     "the source of sf ssh and health checks"});
@@ -50,7 +49,7 @@ std::vector<AddressView> AddressesOf(const Network& network, const std::vector<N
   for (const Interface& each : interfaces) {
     if (each.floating.empty()) continue;
     list.push_back(
-        {each.floating, "floating", UserOf(each), fmt::format("leads to {}", each.ipv4)});
+        {each.floating, "floating", UserOf(each), fmt::format("forwards to {}", each.ipv4)});
   }
   return list;
 }

@@ -99,7 +99,7 @@ Result<std::optional<std::string>> ShowChecksum(Context& api, const Call& call) 
   if (algorithm == "sha512") return blob.sha512.empty() ? std::nullopt : std::optional(blob.sha512);
   // Clients may ask for these two, and take null for a checksum that was not computed.
   if (algorithm == "sha1" || algorithm == "xxh128") return std::nullopt;
-  return WrongField("algorithm", "is unknown; ask for sha256 or sha512");
+  return WrongField("algorithm", "must be sha256 or sha512");
 }
 
 Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
@@ -109,7 +109,7 @@ Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
   });
   if (digest.size() != kSha512Digits ||
       digest.find_first_not_of("0123456789abcdef") != std::string::npos) {
-    return Fail(Code::kInvalid, "a SHA-512 has {} hexadecimal digits", kSha512Digits);
+    return Fail(Code::kInvalid, "invalid SHA-512: expected {} hexadecimal digits", kSha512Digits);
   }
   store::BlobFilter filter = control::VisibleBlobs(call.caller, /*or_shared=*/true);
   filter.sha512 = digest;
@@ -223,7 +223,7 @@ http::Response Copy(Context& api, const Call& call, const Blob& blob, http::Body
     if (const auto other = place.lock()) {
       http::Response refusal = http::ErrorResponse(
           http::ToStatus(Code::kNotReady),
-          fmt::format("node {} is getting it from here, and passes it on", *other));
+          fmt::format("node {} is downloading this blob from here and will pass it on", *other));
       refusal.headers.emplace_back(kReceivers, other->value);
       return refusal;
     }
@@ -252,8 +252,8 @@ Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, const R
   // Clients resume a download that has broken off, and would keep its wrong bytes.
   if (span.offset > 0 && TRY(api.store.blob_copies.HadBadDownload(replica.blob))) {
     return Fail(Code::kConflict,
-                "a recent download of blob {} has read a damaged replica, so it cannot be resumed: "
-                "download it again from its start",
+                "cannot resume: a recent download of blob {} read a damaged replica; download it "
+                "again from the start",
                 replica.blob);
   }
   http::BodyStream stream = Recorded(api, call, replica, Verified(api, replica, TRY(read(span))));

@@ -19,7 +19,8 @@ Result<std::shared_ptr<const std::string>> ClientFile::Read() {
     in_use_ = bytes;
     return bytes;
   }
-  return Fail(Code::kNotFound, "this node has no sf to offer: install it beside sf-node");
+  return Fail(Code::kNotFound,
+              "this node has no sf binary to download: install it next to sf-node");
 }
 
 Result<ClientFile::Facts> ClientFile::Describe() {
@@ -30,7 +31,8 @@ Result<ClientFile::Facts> ClientFile::Describe() {
       at == std::string::npos ? "" : bytes->c_str() + at + kBeginning.size();
   const std::size_t semicolon = stamp.find(';');
   if (semicolon == std::string_view::npos)
-    return Fail(Code::kNotFound, "the sf of this node is too old to be offered: upgrade it");
+    return Fail(Code::kNotFound,
+                "the sf binary on this node is too old to offer for download: upgrade it");
   return Facts{std::string(stamp.substr(0, semicolon)), std::string(stamp.substr(semicolon + 1))};
 }
 

@@ -31,7 +31,7 @@ Result<std::vector<EventView>> AnswerEvents(const store::EventStore& events, con
   filter.limit = query.limit;
   filter.type = query.event_type;
   if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0) {
-    call.warnings.push_back(fmt::format("no event has the type {:.40}; the types are {}",
+    call.warnings.push_back(fmt::format("unknown event type '{:.40}'; valid types: {}",
                                         *filter.type, fmt::join(kEventTypes, ", ")));
   }
   std::vector<Event> found;

@@ -20,7 +20,7 @@ Result<std::optional<std::vector<int>>> ReadPorts(const nlohmann::json& given) {
     ports.push_back(static_cast<int>(port));
   }
   if (good) return std::optional(std::move(ports));
-  return Fail(Code::kInvalid, "ports is neither a list of 1 to {} port numbers nor \"all\"",
+  return Fail(Code::kInvalid, "ports must be a list of 1 to {} port numbers, or \"all\"",
               kMaxPorts);
 }
 

@@ -14,7 +14,7 @@ namespace {
 Result<std::map<std::string, std::string>> Join(Context& api, const Call& call,
                                                 const JoinRequest& request) {
   if (!api.https) {
-    return Fail(Code::kForbidden, "machines join by HTTPS only, and this node speaks plain HTTP");
+    return Fail(Code::kForbidden, "joining requires HTTPS, but this node serves plain HTTP");
   }
   const NodeId name(request.name);
   if (!IsName(name.value)) {

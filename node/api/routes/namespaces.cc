@@ -21,7 +21,7 @@ namespace {
 http::Response TooManyLogIns(const std::string& source) {
   constexpr int kTooManyRequests = 429;
   http::Response refused = http::ErrorResponse(
-      kTooManyRequests, fmt::format("too many wrong log-ins from {}; try again later", source));
+      kTooManyRequests, fmt::format("too many failed logins from {}; try again later", source));
   refused.headers.emplace_back("Retry-After", "5");
   return refused;
 }

@@ -162,7 +162,7 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 Result<NodeId> ServingNode(Context& api, const Call& call) {
   TRY(PingedAddress(api, call));
   NodeId holder = api.cluster()->role.holder;
-  if (holder.empty()) return Fail(Code::kNotReady, "no node serves the networks yet");
+  if (holder.empty()) return Fail(Code::kNotReady, "there is no network node yet");
   return holder;
 }
 

@@ -127,8 +127,7 @@ Answer Authorities(Context& api, const Call&) {
   const auto authorities = api.authorities();
   if (!authorities->empty())
     return http::Response{.body = *authorities, .content_type = "text/plain"};
-  return Fail(Code::kNotFound,
-              "API_TLS_CA is not set on this node, so it has no certificate authority to show");
+  return Fail(Code::kNotFound, "this node has no CA certificate: API_TLS_CA is not set");
 }
 
 }  // namespace

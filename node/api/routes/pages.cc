@@ -41,7 +41,7 @@ constexpr std::string_view kBegin = R"html(
 <body>
 <h1>Shaken Fist REST API service</h1>
 <p class="soft">A deliberately minimal cloud: virtual machines, their networks and their images, on
-however many machines run <code>sf-node</code>. Any of them answers for all.</p>
+however many machines run <code>sf-node</code>. Any node accepts any request.</p>
 
 <h2>Log in</h2>
 <p>With a key of your namespace, from any shell:</p>
@@ -53,7 +53,7 @@ constexpr std::string_view kMiddle = R"html(://this-address:13000
 token=$(curl -s $url/auth -d '{"namespace": "team1", "key": "…"}' |
         sed 's/.*"access_token":"\([^"]*\)".*/\1/')
 curl -s -H "Authorization: Bearer $token" $url/instances</pre>
-<p>or with the command line, which keeps that to itself:</p>
+<p>or with the command line, which handles the token for you:</p>
 <pre>export SHAKENFIST_API_URL=$url
 export SHAKENFIST_NAMESPACE=team1 SHAKENFIST_KEY=…
 sf network create front 10.0.0.0/24
@@ -63,13 +63,13 @@ sf instance list</pre>
 <h2>Look around</h2>
 <ul>
 <li><a href="/ui">/ui</a>: the dashboard, to see and do all this in a browser</li>
-<li><a href="/openapi.json">/openapi.json</a>: every call, what it takes and gives, with examples
+<li><a href="/openapi.json">/openapi.json</a>: every endpoint, with request and response examples
 (OpenAPI 3.1)</li>
-<li><a href="/metrics">/metrics</a>: figures of this node, for Prometheus</li>
+<li><a href="/metrics">/metrics</a>: metrics of this node, for Prometheus</li>
 </ul>
 
-<h2>What works here</h2>
-<p class="soft">Clients look for these words:</p>
+<h2>Capabilities</h2>
+<p class="soft">Clients check for these names:</p>
 <ul class="what">
 )html";
 

@@ -37,7 +37,7 @@ Result<InstancePortView> Publish(Context& api, const Call& call,
   for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
     if (each.port == port.port) return each;
   }
-  return Fail(Code::kConflict, "port {} was closed at the same time", port.port);
+  return Fail(Code::kConflict, "port {} was closed by a concurrent request", port.port);
 }
 
 Result<void> Unpublish(Context& api, const Call& call) {
@@ -62,7 +62,7 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6) {
 
 Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, bool is_public) {
   if (TRY(ReadField<bool>(call.body, "public")) && !is_public)
-    return WrongField("public", "needs the route …/public-ports");
+    return WrongField("public", "requires the …/public-ports endpoint");
   return PublishedPort{request.port, request.to.value_or(request.port), is_public};
 }
 

@@ -80,7 +80,7 @@ Result<std::string> IsLive(Context&, const Call&) { return "ok"; }
 
 Result<std::string> IsReady(Context& api, const Call&) {
   if (api.rows.Read().stale)
-    return Fail(Code::kUnavailable, "the database does not answer this node");
+    return Fail(Code::kUnavailable, "the database is unavailable from this node");
   return "ok";
 }
 

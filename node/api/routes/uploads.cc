@@ -137,7 +137,7 @@ Answer WithFile(Context& api, const Call& call, const std::optional<std::string>
     return use({stored.blob.uuid});
   }
   if (blob_uuid || !upload_uuid)
-    return Fail(Code::kInvalid, "give one of upload_uuid and blob_uuid");
+    return Fail(Code::kInvalid, "specify exactly one of upload_uuid and blob_uuid");
   const Upload upload = TRY(control::FindUpload(api.control, call.caller, *upload_uuid));
   if (upload.node != api.self) return api.forward.To(upload.node, call);
   Answer answer = use(TRY(Keep(api, upload)));

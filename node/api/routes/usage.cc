@@ -60,16 +60,17 @@ std::string UsageMetrics(const std::vector<Instance>& instances,
     };
     const Usage& usage = found->second;
     metrics.Gauge(
-        "shakenfist_instance_memory_bytes", "Memory of the host that it takes.",
+        "shakenfist_instance_memory_bytes", "Host memory used by the instance.",
         [bytes = usage.memory_bytes] { return bytes; }, labels);
-    counter("shakenfist_instance_cpu_seconds_total", "Time of processors that it has taken.",
+    counter("shakenfist_instance_cpu_seconds_total", "CPU time used by the instance.",
             usage.cpu_seconds);
-    counter("shakenfist_instance_disk_read_bytes_total", "Read from its disks.", usage.read_bytes);
-    counter("shakenfist_instance_disk_written_bytes_total", "Written to its disks.",
+    counter("shakenfist_instance_disk_read_bytes_total", "Bytes read from its disks.",
+            usage.read_bytes);
+    counter("shakenfist_instance_disk_written_bytes_total", "Bytes written to its disks.",
             usage.written_bytes);
-    counter("shakenfist_instance_network_received_bytes_total", "Received by its interfaces.",
+    counter("shakenfist_instance_network_received_bytes_total", "Bytes received by its interfaces.",
             usage.received_bytes);
-    counter("shakenfist_instance_network_sent_bytes_total", "Sent by its interfaces.",
+    counter("shakenfist_instance_network_sent_bytes_total", "Bytes sent by its interfaces.",
             usage.sent_bytes);
   }
   return metrics.Text();

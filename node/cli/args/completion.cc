@@ -137,7 +137,7 @@ std::vector<std::string> FlagsOf(const Verb* verb) {
 Result<std::string> CompletionScript(std::string_view shell) {
   if (shell == "bash") return std::string(ScriptFile("completion.sh"));
   if (shell == "zsh") return std::string(ScriptFile("completion.zsh"));
-  return Fail(Code::kInvalid, "completion exists for bash and zsh, not for {}", shell);
+  return Fail(Code::kInvalid, "unsupported shell '{}': expected bash or zsh", shell);
 }
 
 std::vector<std::string> Complete(const std::vector<std::string>& pieces, const NamesAt& names_at) {

@@ -40,7 +40,8 @@ class SecretFolder {
       TRY(folder->StartSweeper());
       return folder;
     }
-    return Fail(Code::kInternal, "cannot make a temporary directory: set TMPDIR to a writable one");
+    return Fail(Code::kInternal,
+                "cannot create a temporary directory: set TMPDIR to a writable directory");
   }
 
   explicit SecretFolder(std::string path) : path_(std::move(path)) {}

@@ -150,18 +150,18 @@ Parameter ChildrenFlag() {
 }
 
 Parameter ConfirmFlag() {
-  return {"-y,--yes,--confirm", "delete all of them; required", &DeleteAllRequest::confirm,
-          Type::kSwitch};
+  return {"-y,--yes,--confirm", "confirm deleting all of them (required)",
+          &DeleteAllRequest::confirm, Type::kSwitch};
 }
 
-Parameter YesFlag() { return {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}; }
+Parameter YesFlag() { return {"-y,--yes", "do not ask for confirmation", {}, Type::kSwitch}; }
 
 bool MayAsk(const Arguments& given) { return !Has(given, "yes") && ::isatty(STDIN_FILENO) == 1; }
 
 Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint,
                 std::string_view example) {
   return MakeVerb(
-      "events", endpoint, "List events, the newest first; --json prints more details.", example,
+      "events", endpoint, "List events, newest first; --json prints more details.", example,
       Table({{"TIME", &EventView::timestamp, Format::kTime},
              {"NODE", &EventView::fqdn},
              {"TYPE", &EventView::type},
@@ -169,14 +169,15 @@ Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint
              {"MESSAGE", &EventView::message}}),
       {{noun, "its name or UUID"},
        {"-t,--type", "only this type: audit, mutate, status, usage, ...", &EventQuery::event_type},
-       {"-l,--limit COUNT", "maximum number (default 100)", &EventQuery::limit, Type::kNumber}});
+       {"-l,--limit COUNT", "maximum number of events (default 100)", &EventQuery::limit,
+        Type::kNumber}});
 }
 
 Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                      std::string_view example) {
   return MakeVerb(
       "set-metadata", metadata.set,
-      "Set an entry of the metadata. The values of tags and affinity are JSON.", example, Nothing(),
+      "Set a metadata entry. The values of tags and affinity are JSON.", example, Nothing(),
       {{noun, "its name or UUID"}, {"key", "name of the entry"}, {"value", "its new value"}},
       [](const Arguments& given) -> Result<json> {
         json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
@@ -186,7 +187,7 @@ Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& 
 
 Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                         std::string_view example) {
-  return MakeVerb("delete-metadata", metadata.remove, "Delete an entry of the metadata.", example,
+  return MakeVerb("delete-metadata", metadata.remove, "Delete a metadata entry.", example,
                   Nothing(), {{noun, "its name or UUID"}, {"key", "name of the entry"}});
 }
 
@@ -194,7 +195,7 @@ Result<json> MetadataValue(const std::string& key, const std::string& text) {
   if (key != "tags" && key != "affinity") return json(text);
   json value = json::parse(text, nullptr, false);
   if (value.is_discarded()) {
-    return Fail(Code::kInvalid, "the value of {} is JSON, like {}", key,
+    return Fail(Code::kInvalid, "the value of {} must be JSON, like {}", key,
                 key == "tags" ? R"(["web", "db"])" : R"({"web": -10})");
   }
   return value;
@@ -206,22 +207,22 @@ Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text)
   const bool is_whole = text.find_first_not_of('0', point + 1) == std::string::npos;
   const auto value = ToNumber<std::int64_t>(text.substr(0, is_whole ? point : text.size()));
   if (value) return *value;
-  return Fail(Code::kInvalid, "{} is a whole number, and not {}", what, text);
+  return Fail(Code::kInvalid, "{} must be a whole number, not '{}'", what, text);
 }
 
 Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit) {
   if (const auto size = ToSize(text, unit)) return static_cast<std::int64_t>(*size);
-  return Fail(Code::kInvalid, "{} is a whole number of {}, or a size like 8G, and not {}", what,
+  return Fail(Code::kInvalid, "{} must be a whole number of {} or a size like 8G, not '{}'", what,
               unit == kGigabyte ? "GB" : "MB", text);
 }
 
 Result<std::int64_t> Seconds(std::string_view what, std::string_view text) {
   const auto seconds = ToSeconds(text);
   if (!seconds || *seconds == 0)
-    return Fail(Code::kInvalid, "{} is a time like 90s, 30m, 2h, 7d or 4w, and not {}", what, text);
+    return Fail(Code::kInvalid, "{} must be a duration like 90s, 30m, 2h, 7d or 4w, not '{}'", what,
+                text);
   if (ToNumber<std::int64_t>(Trimmed(text)))
-    Warn(fmt::format("{0} has no unit, and means {0} seconds; write {0}s, {0}m, {0}h or {0}d",
-                     text));
+    Warn(fmt::format("{0} has no unit, assuming seconds; use {0}s, {0}m, {0}h or {0}d", text));
   return *seconds;
 }
 
@@ -232,7 +233,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
       {"nat", "no-nat"},        {"agent", "no-agent"}};
   for (const auto& [flag, by] : kOverridden) {
     if (Has(arguments, flag) && Has(arguments, by))
-      Warn(fmt::format("--{} has no effect together with --{}", flag, by));
+      Warn(fmt::format("--{} has no effect with --{}", flag, by));
   }
   json body;
   for (const Parameter& parameter : verb.parameters) {

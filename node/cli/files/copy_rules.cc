@@ -14,18 +14,18 @@ Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occ
   using std::filesystem::file_type;
   const auto only_if = [](bool is_permitted, CopyAction action) -> Result<CopyAction> {
     if (is_permitted) return action;
-    return Fail(Code::kConflict, "may not be written");
+    return Fail(Code::kConflict, "permission denied");
   };
   if (target.type == file_type::not_found) return only_if(folder.is_writable, CopyAction::kCreate);
   if (target.type == file_type::directory) {
     if (source == file_type::directory) return CopyAction::kMerge;
-    return Fail(Code::kConflict, "would replace a directory by a file");
+    return Fail(Code::kConflict, "cannot overwrite a directory with a file");
   }
   if (target.type == file_type::symlink &&
       (source == file_type::regular || source == file_type::directory))
-    return Fail(Code::kConflict, "would replace a link");
+    return Fail(Code::kConflict, "cannot overwrite a symbolic link");
   if (source == file_type::directory)
-    return Fail(Code::kConflict, "would replace a file by a directory");
+    return Fail(Code::kConflict, "cannot overwrite a file with a directory");
 
   const bool may_rename = folder.is_writable && ((folder.mode & S_ISVTX) == 0 || user == 0 ||
                                                  user == target.owner || user == folder.owner);
@@ -39,7 +39,7 @@ Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occ
 std::string PartName() { return ".sf-" + RandomHex(6); }
 
 tl::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection) {
-  return Fail(Code::kConflict, "{:.200} {}, and was left out", path.string(), objection);
+  return Fail(Code::kConflict, "skipped {:.200}: {}", path.string(), objection);
 }
 
 void Omissions::Note(Result<void> done) {
@@ -49,8 +49,7 @@ void Omissions::Note(Result<void> done) {
 Result<void> Omissions::Summary() const {
   if (first_) return {};
   if (count_ == 1) return Fail(Code::kConflict, "{}", first_.error().message);
-  return Fail(Code::kConflict, "{}; {} more did not arrive either", first_.error().message,
-              count_ - 1);
+  return Fail(Code::kConflict, "{} (and {} more not copied)", first_.error().message, count_ - 1);
 }
 
 }  // namespace sf::cli

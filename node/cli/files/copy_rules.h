@@ -29,7 +29,7 @@ enum class CopyAction : std::uint8_t {
 };
 
 /// Decides how `user` copies a `source` onto `target`, which is in `folder`. The message of a
-/// refusal continues a sentence that begins with the path.
+/// refusal is the reason for LeftOut().
 Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occupant& target,
                                     const Occupant& folder, unsigned user);
 

@@ -249,7 +249,8 @@ Result<void> CopyToGuest(SshSession& ssh, const std::string& source,
     const std::string path = TRY(guest.Enter(destination, /*is_tree=*/false));
     status = TRY(SendOneFile(*shell, guest, source, path));
   }
-  if (status != 0) return Fail(Code::kConflict, "{} could not write it", ssh.user());
+  if (status != 0)
+    return Fail(Code::kConflict, "cannot write to the destination as user {}", ssh.user());
   return omissions.Summary();
 }
 

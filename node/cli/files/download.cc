@@ -61,7 +61,7 @@ Result<void> WriteDownload(const ByteSource& content, const std::string& path, u
   };
   TRY(check_free());
   Progress progress;
-  const HeldInterruption held("deleting the part that was downloaded");
+  const HeldInterruption held("deleting the partial download");
   PendingFile file = TRY(AsInvalid(PendingFile::Create(path, mode)));
   std::uint64_t done = 0;
   const auto append = [&](std::string_view bytes) -> Result<void> {
@@ -83,7 +83,9 @@ Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::pat
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) path /= blob.uuid;
   if (path == "-" && blob.depends_on)
-    return Fail(Code::kInvalid, "a thin snapshot has several files: name a file or a directory");
+    return Fail(
+        Code::kInvalid,
+        "a thin snapshot has several files: specify a file or directory, not standard output");
   for (;;) {
     TRY(WriteDownload(BytesOfBlob(client, blob.uuid), path, 0666,
                       static_cast<std::uint64_t>(blob.size)));

@@ -44,7 +44,7 @@ Result<std::string> GuestFiles::Enter(const CopyDestination& destination, bool i
   const std::size_t end = answer.find(kEndOfRecord);
   std::istringstream numbers(answer.substr(0, begin));
   if (end == std::string::npos || !(numbers >> user_ >> group_ >> std::oct >> mask_))
-    return Fail(Code::kConflict, "the guest has not told its user and its umask");
+    return Fail(Code::kConflict, "cannot determine the user and umask in the guest");
   const std::filesystem::path path = answer.substr(begin, end - begin);
   working_folder_ = path.parent_path();
   ReadRecords(std::string_view(answer).substr(end + kEndOfRecord.size()));

@@ -162,7 +162,7 @@ Result<std::string> Packer::AddContent(int file, const std::string& path, std::u
     if (digest) digest->Add(bytes);
     return Write(bytes);
   }));
-  if (packed < size) return Fail(Code::kConflict, "{} has shrunk during the copy", path);
+  if (packed < size) return Fail(Code::kConflict, "{} shrank during the copy", path);
   TRY(Write(TarPadding(size)));
   return digest ? digest->Finish() : "";
 }

@@ -23,7 +23,7 @@ void ReplacedFiles::Keep(const std::filesystem::path& path) {
 void ReplacedFiles::PutBack() {
   for (const auto& [path, hidden] : hidden_by_path_) {
     const bool is_back = std::rename(hidden.c_str(), path.c_str()) == 0;
-    Warn(fmt::format("the copy of {} may not be whole, so the old file stays{}", path.string(),
+    Warn(fmt::format("the copy of {} may be incomplete, so the old file was kept{}", path.string(),
                      is_back ? "" : " as " + hidden.string()));
   }
   hidden_by_path_.clear();

@@ -79,7 +79,7 @@ std::vector<fs::path> ReadRoots(int descriptor) {
 
 Result<void> CheckHasTar(int status) {
   if (status != kNoTar) return {};
-  return Fail(Code::kConflict, "the guest has no program tar; install it in the image");
+  return Fail(Code::kConflict, "tar is not installed in the guest; add it to the image");
 }
 
 Result<FileTree> ReadFilesToSend(const std::string& source) {
@@ -91,7 +91,7 @@ Result<FileTree> ReadFilesToSend(const std::string& source) {
 
 Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std::string& script,
                            const std::vector<fs::path>& digested) {
-  constexpr char kNotCopied[] = "it could not be copied";
+  constexpr char kNotCopied[] = "the copy failed";
   Pipe pipe = TRY(MakePipe());
   auto packed = std::async(std::launch::async, [&, to = std::move(pipe.to)]() mutable {
     const FileDescriptor archive = std::move(to);
@@ -132,7 +132,8 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
   TRY(CheckHasTar(*packed));
   if (*packed == kPadded) replaced.PutBack();
   const bool is_incomplete = *packed != 0 && (done || done.error().code == Code::kNotFound);
-  return is_incomplete ? Fail(Code::kConflict, "the guest could not read all of it") : done;
+  return is_incomplete ? Fail(Code::kConflict, "the copy is incomplete: read error in the guest")
+                       : done;
 }
 
 }  // namespace sf::cli

@@ -107,7 +107,7 @@ Result<void> TreeWriter::AddHardLink(Entry entry, const fs::path& first) {
   const bool is_unchanged = found != files_.end() && found->second.empty();
   if (is_unchanged && Sent(first) == Sent(entry.path)) return PassOnMode(entry);
   if (found == files_.end() || (is_unchanged && !IsAsSent(first)))
-    return LeftOut(entry.path, "is a hard link to a file that has not arrived");
+    return LeftOut(entry.path, "hard link to a file that was not copied");
   const fs::path local = is_unchanged ? first : fs::path(found->second);
   const File file = TRY(File::OpenForReading(local));
   entry.facts.size = TRY(file.Size());
@@ -120,7 +120,7 @@ Result<void> TreeWriter::AddHardLink(Entry entry, const fs::path& first) {
 Result<void> TreeWriter::AddIfChanged(Entry entry) {
   constexpr char kName[] = "a temporary file";
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> waiting(std::tmpfile(), &std::fclose);
-  if (!waiting) return FailErrno("make", kName);
+  if (!waiting) return FailErrno("create", kName);
   const int file = fileno(waiting.get());
   ContentDigest digest;
   TRY(entry.content([&](std::string_view bytes) -> Result<void> {
@@ -159,7 +159,7 @@ Result<TreeWriter::Place> TreeWriter::Enter(const fs::path& folder) {
     path /= part;
     if (folders_.contains(path.native())) continue;
     if (OccupantOf(path).type == file_type::symlink)
-      return LeftOut(path, "is a link here, which sf does not follow");
+      return LeftOut(path, "sf does not follow local symbolic links");
     TRY(Put({path, {.type = file_type::directory, .mode = 0777}}));
   }
   return folders_.at(folder.native());
@@ -212,7 +212,7 @@ Result<void> TreeWriter::PutBeside(const Entry& entry, const fs::path& local,
 
 void TreeWriter::NoteConflict(const fs::path& local, const fs::path& from_guest) {
   has_conflicts_ = true;
-  Warn(fmt::format("{} has changed here and in the guest; the guest's version is {}",
+  Warn(fmt::format("{} changed both locally and in the guest; the guest's version is saved as {}",
                    local.string(), from_guest.string()));
 }
 
@@ -250,7 +250,7 @@ Result<void> TreeWriter::PutAt(const Entry& entry, const Place& target, const Oc
     if (*action == CopyAction::kCreate) {
       if (::mkdir(path.c_str(), static_cast<mode_t>(entry.facts.mode | S_IRWXU)) != 0 &&
           (errno != EEXIST || OccupantOf(path).type != file_type::directory))
-        return FailErrno("make", path);
+        return FailErrno("create", path);
       folder_times_.emplace_back(path, entry.modified);
     }
     folders_[entry.path] = {path, OccupantOf(path)};
@@ -274,7 +274,7 @@ Result<void> TreeWriter::PutAt(const Entry& entry, const Place& target, const Oc
 Result<void> TreeWriter::Finish() {
   for (const auto& [path, modified] : folder_times_) SetModified(path, modified);
   if (!has_conflicts_) return {};
-  return Fail(Code::kConflict, "files have changed here during the job; both versions are kept");
+  return Fail(Code::kConflict, "local files changed during the job; both versions were kept");
 }
 
 }  // namespace sf::cli

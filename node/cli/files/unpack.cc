@@ -95,7 +95,7 @@ class Extractor {
   Result<void> Extract(archive_entry* header) {
     const char* const packed = archive_entry_pathname(header);
     const auto below = Below(arrival_.packed, packed);
-    if (!below) return LeftOut(packed == nullptr ? "" : packed, "was not asked for");
+    if (!below) return LeftOut(packed == nullptr ? "" : packed, "not requested");
     TreeWriter::Entry entry{
         .path = Joined(arrival_.destination, *below),
         .facts = {TypeOfMode(archive_entry_filetype(header)), archive_entry_perm(header) & 01777U,
@@ -106,7 +106,7 @@ class Extractor {
     if (const char* const other = archive_entry_hardlink(header)) {
       const auto first = Below(arrival_.packed, other);
       if (!first || entry.facts.size != 0)
-        return LeftOut(entry.path, "is a hard link to something else than one of these files");
+        return LeftOut(entry.path, "hard link to a file outside the copied path");
       entry.facts.type = fs::file_type::regular;
       return writer_.AddHardLink(std::move(entry), Joined(arrival_.destination, *first));
     }
@@ -115,9 +115,10 @@ class Extractor {
       if (const char* const target = archive_entry_symlink(header)) entry.facts.content = target;
       const FileFacts sent = writer_.Sent(entry.path);
       if (sent.type == type && sent.content == entry.facts.content) return {};
-      if (type != fs::file_type::symlink) return LeftOut(entry.path, "is a device or a pipe");
+      if (type != fs::file_type::symlink)
+        return LeftOut(entry.path, "devices and pipes are not copied");
       const auto target = InnerTarget(entry.facts.content, *below, arrival_.roots);
-      if (!target) return LeftOut(entry.path, "is a link that leaves the path");
+      if (!target) return LeftOut(entry.path, "symbolic link points outside the copied path");
       entry.facts.content = target->string();
     }
     return writer_.Add(std::move(entry));
@@ -126,7 +127,7 @@ class Extractor {
  private:
   Result<void> ReadContent(const ByteSink& sink) {
     for (la_ssize_t count = 0; (count = archive_read_data(in_, block_.data(), kBlock)) != 0;) {
-      if (count < 0) return Fail(Code::kConflict, "the archive is damaged: {}", ErrorOf(in_));
+      if (count < 0) return Fail(Code::kConflict, "the archive is corrupt: {}", ErrorOf(in_));
       const std::string_view bytes(block_.data(), static_cast<std::size_t>(count));
       TRY(sink(bytes));
     }
@@ -149,7 +150,7 @@ Result<void> CheckDestination(const fs::path& destination) {
     std::error_code missing;
     const fs::file_status status = fs::symlink_status(path, missing);
     if (fs::is_symlink(status)) {
-      return Fail(Code::kInvalid, "{} is a link, which sf neither follows nor replaces",
+      return Fail(Code::kInvalid, "{} is a symbolic link; sf does not follow or replace it",
                   path.string());
     }
     if (fs::is_directory(status)) {
@@ -189,14 +190,14 @@ Result<void> Unpack(int descriptor, const Arrival& arrival) {
     archive_entry* entry = nullptr;
     status = archive_read_next_header(in.get(), &entry);
     if (status == ARCHIVE_EOF) {
-      if (is_first) return Fail(Code::kNotFound, "it does not exist");
+      if (is_first) return Fail(Code::kNotFound, "no such file or directory");
       auto finished = writer.Finish();
       TRY(omissions.Summary());
       return finished;
     }
     if (status >= ARCHIVE_WARN) omissions.Note(extractor.Extract(entry));
   }
-  return Fail(Code::kConflict, "the archive is damaged: {}", ErrorOf(in.get()));
+  return Fail(Code::kConflict, "the archive is corrupt: {}", ErrorOf(in.get()));
 }
 
 }  // namespace sf::cli

@@ -67,14 +67,14 @@ Result<void> WithUpload(ApiClient& client, const std::string& path, const std::s
                         const std::function<Result<void>(const std::string&)>& use) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored))
-    return Fail(Code::kInvalid, "{} is a directory: pack it into one file first, as with tar",
-                path);
+    return Fail(Code::kInvalid,
+                "{} is a directory: pack it into one file first, for example with tar", path);
   std::ifstream file(path, std::ios::binary | std::ios::ate);
   if (!file) return Fail(Code::kInvalid, "cannot read {}: {}", path, std::strerror(errno));
   const auto total = static_cast<std::uint64_t>(file.tellg());
   file.seekg(0);
   Progress progress;
-  const HeldInterruption held("deleting what was uploaded");
+  const HeldInterruption held("deleting the partial upload");
   const UploadCreate request = {target, static_cast<std::int64_t>(total), name};
   const std::string upload = TRY(client.Call(endpoints::kCreateUpload, {}, request)).uuid;
   auto done = SendFile(client, upload, file, path, total, progress);

@@ -24,7 +24,7 @@ AnyPlace& NearestPlace(AnyPlace& root, Document::Pointer at) {
 }
 
 std::string TooDeep() {
-  return fmt::format("the file is too deep: it has more than {} levels", kDeepestDocument);
+  return fmt::format("the file is nested too deeply (more than {} levels)", kDeepestDocument);
 }
 
 }  // namespace
@@ -83,8 +83,9 @@ Result<void> DocumentBuilder::AddAlias(Position position, const std::string& anc
   if (found == anchors_.end()) {
     const bool is_open = std::ranges::count(open_, anchor, &Open::anchor) > 0;
     return MistakeAt(path_, position,
-                     is_open ? fmt::format("*{} contains itself, and so is too deep", anchor)
-                             : fmt::format("there is no &{} before this place", anchor));
+                     is_open
+                         ? fmt::format("recursive alias *{}: it refers to itself", anchor)
+                         : fmt::format("undefined alias: no anchor &{} before this point", anchor));
   }
   if (open_.size() + found->second.height > kDeepestDocument)
     return MistakeAt(path_, position, TooDeep());
@@ -132,7 +133,7 @@ Result<void> DocumentBuilder::Count(Position position, std::size_t bytes) {
   bytes_ += bytes;
   if (bytes_ <= kLargestExpansion) return {};
   return MistakeAt(path_, position,
-                   fmt::format("the file is too large: with its aliases, it has more than {} MiB",
+                   fmt::format("the file is too large: more than {} MiB with aliases expanded",
                                kLargestExpansion >> 20));
 }
 
@@ -143,7 +144,8 @@ Result<void> DocumentBuilder::Add(Node node, const std::string& anchor) {
   }
   if (open_.empty()) {
     if (node.content.value.is_null()) return {};
-    if (root_) return MistakeAt(path_, node.place.position, "a second document begins");
+    if (root_)
+      return MistakeAt(path_, node.place.position, "the file must contain only one YAML document");
     root_ = std::move(node);
     return {};
   }
@@ -165,7 +167,7 @@ Result<void> DocumentBuilder::AddToMapping(Open& mapping, Node node) {
                        "a list or a mapping cannot be a key; if this is text, put it in quotes");
     }
     if (!node.content.merges && fields.contains(node.content.text))
-      return MistakeAt(path_, node.place.position, node.content.text + " is given twice");
+      return MistakeAt(path_, node.place.position, "duplicate key " + node.content.text);
     mapping.key = std::move(node);
     return {};
   }
@@ -186,7 +188,8 @@ Result<void> DocumentBuilder::AddMerged(Open& mapping, Node node, Position posit
     return {};
   }
   if (!value.is_array() || !std::ranges::all_of(value, &json::is_object))
-    return MistakeAt(path_, position, "<< takes a mapping or a list of them, as in '<<: *common'");
+    return MistakeAt(path_, position,
+                     "<< expects a mapping or a list of mappings, as in '<<: *common'");
   for (std::size_t i = value.size(); i-- > 0;) {
     Node& source = mapping.merged.emplace_back();
     source.content.value = std::move(value[i]);

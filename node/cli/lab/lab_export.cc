@@ -199,7 +199,7 @@ ExportedLab ToLab(const LabObjects& present,
     const std::string what = entry.kind + " " + TextAt(entry.fields, "name");
     if (!seen.insert(what).second) {
       exported.warnings.push_back(
-          fmt::format("there is another {}, which is left out: a file has each name once", what));
+          fmt::format("skipped a second {}: names in a lab file must be unique", what));
       continue;
     }
     if (entry.owner != file) exported.owners.push_back(what + " " + DescribeOwner(entry.owner));

@@ -66,12 +66,12 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
   const std::string field = NameOf(at);
   if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
   if (value.is_object() && field == "user_data")
-    return Fail(Code::kInvalid, "user_data is a text; begin it with 'user_data: |'");
-  if (value.is_structured()) return Fail(Code::kInvalid, "{} takes one value", field);
+    return Fail(Code::kInvalid, "user_data must be a string; start it with 'user_data: |'");
+  if (value.is_structured()) return Fail(Code::kInvalid, "{} must be a single value", field);
   const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (schema["type"] == "boolean") {
     if (const auto flag = ToFlag(text)) return *flag;
-    return Fail(Code::kInvalid, "{} is true or false, and not {}", field, text);
+    return Fail(Code::kInvalid, "{} must be true or false, not '{}'", field, text);
   }
   if (schema["type"] == "integer") {
     // Exports have seconds. But the author of a small number probably means another unit.
@@ -82,10 +82,10 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
             ? value.get<std::int64_t>()
             : TRY(ToInteger(field, text, at.parent_pointer().back() == "video"));
     if (number >= schema.value("minimum", number)) return number;
-    return Fail(Code::kInvalid, "{} is at least {}", field, schema["minimum"].dump());
+    return Fail(Code::kInvalid, "{} must be at least {}", field, schema["minimum"].dump());
   }
   if (field == "user_data" && Exists(text))
-    Warn(fmt::format("user_data is the text '{}', and not the content of that file", text));
+    Warn(fmt::format("user_data is the literal text '{}', not the contents of that file", text));
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
 }
 
@@ -165,9 +165,8 @@ std::string UnknownField(const std::string& field, const json& known) {
   std::vector<std::string> names;
   for (const auto& each : known.items()) names.push_back(each.key());
   const std::string near = NearestWord(names, Lowered(field));
-  if (!near.empty()) return fmt::format("the field {} is unknown; did you mean {}?", field, near);
-  return fmt::format("the field {} is unknown; here you can have {}", field,
-                     fmt::join(names, ", "));
+  if (!near.empty()) return fmt::format("unknown field '{}'; did you mean {}?", field, near);
+  return fmt::format("unknown field '{}'; expected one of: {}", field, fmt::join(names, ", "));
 }
 
 struct Checker {
@@ -194,7 +193,7 @@ struct Checker {
 
   Result<void> CheckFields(json& value, const json& schema, const Pointer& at) const {
     if (!value.is_object())
-      return file.Mistake(at, NameOf(at) + " must have fields, as in 'name: value'");
+      return file.Mistake(at, NameOf(at) + " must be a mapping, as in 'name: value'");
     if (!schema.contains("properties")) return {};
     const json& known = schema["properties"];
     // Such fields hold anchors, as in a file of Docker Compose.
@@ -221,7 +220,7 @@ struct References {
 
   Result<void> Once(const Pointer& at, const std::string& what) {
     if (seen.insert(what).second) return {};
-    return file.Mistake(at, what + " is given twice");
+    return file.Mistake(at, what + " appears twice");
   }
 
   Result<void> CheckNetwork(json& network, const Pointer& at) {
@@ -243,7 +242,7 @@ struct References {
       const auto address = IpAddress::Parse(text);
       if (!address || (netblocks.contains(network) && !netblocks[network].IsForInstances(*address)))
         return file.Mistake(place,
-                            fmt::format("{} is no address for instances in {}", text, network));
+                            fmt::format("{} is not a valid instance address in {}", text, network));
       TRY(Once(place, fmt::format("the address {} in {}", text, network)));
     }
     return {};

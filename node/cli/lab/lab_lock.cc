@@ -23,12 +23,12 @@ Result<void> LabLock::Take() {
     if (taken.error().reason != Reason::kLocked) return tl::unexpected(taken.error());
     if (waited >= patience) {
       return Fail(Code::kNotReady,
-                  "another run of sf apply still works in namespace {}; try again, or wait for it "
+                  "another sf apply is still running in namespace {}; try again, or wait for it "
                   "with --async block",
                   client_.name_space());
     }
     if (waited >= 3s && !std::exchange(has_said, true))
-      Warn("waiting for another run of sf apply, or for one that was interrupted");
+      Warn("waiting for the lock held by another sf apply (running or interrupted)");
     return false;
   });
 }

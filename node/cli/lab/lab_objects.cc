@@ -43,7 +43,7 @@ Result<LabObjects> ReadNamespace(ApiClient& client) {
 }
 
 std::string DescribeOwner(const nlohmann::json& owner) {
-  if (owner.is_null()) return "was not made by a file";
+  if (owner.is_null()) return "was not created by a lab file";
   return "belongs to the file " + (owner.is_string() ? owner.get<std::string>() : JsonText(owner));
 }
 

@@ -35,7 +35,7 @@ inline nlohmann::json OwnerIn(const nlohmann::json& metadata) {
   return metadata.value(kLabOwner, nlohmann::json());
 }
 
-/// Returns "belongs to the file lab", or "was not made by a file".
+/// Returns "belongs to the file lab", or "was not created by a lab file".
 std::string DescribeOwner(const nlohmann::json& owner);
 
 // These functions format values as a file has them.

@@ -72,7 +72,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
       const json& owner = made.is_foreign ? made.owner : lab;
       if (!owner.is_null()) request["metadata"][kLabOwner] = owner;
     } else if (made.is_foreign) {
-      all.warnings.push_back(fmt::format("{} stays, because it {}; --adopt would delete it, too",
+      all.warnings.push_back(fmt::format("keeping {} because it {}; use --adopt to delete it too",
                                          made.object(), DescribeOwner(made.owner)));
     }
     if (!wish.deletes_all || (made.step.uuid && !made.is_foreign))
@@ -145,7 +145,7 @@ Result<void> CheckNetworkMayEnd(const Document& file, const LabObjects& present,
   if (const auto users = OtherUsersOf(network, present, steps); !users.empty()) {
     return file.Mistake(
         network.at,
-        fmt::format("{} would be {}, but these instances of others use it: {}", network.object(),
+        fmt::format("{} would be {}, but instances outside this file use it: {}", network.object(),
                     network.deletes() ? "deleted" : "replaced", fmt::join(users, ", ")));
   }
   const auto has_its_name = [&network](const LabStep& step) {
@@ -166,7 +166,7 @@ Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) 
   if (fields.empty()) return {};
   return file.Mistake(
       step.at,
-      fmt::format("{} exists, differs in {}, and was not made by this file{}; to take it over, "
+      fmt::format("{} exists, differs in {}, and was not created by this file{}; to take it over, "
                   "add --adopt",
                   step.object(), fmt::join(fields, ", "),
                   step.owner.is_null() ? "" : ": it " + DescribeOwner(step.owner)));

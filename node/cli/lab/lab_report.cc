@@ -46,7 +46,7 @@ std::string ShowPort(const json& port) {
   if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
   if (port.value("public", false)) text += " (public)";
   const int interface = port.value("interface", 0);
-  return interface == 0 ? text : fmt::format("{} at interface {}", text, interface);
+  return interface == 0 ? text : fmt::format("{} on interface {}", text, interface);
 }
 
 /// Plans end up in the logs of CI services, and user data may have passwords.
@@ -59,9 +59,9 @@ std::string FirstDifference(const std::string& from, const std::string& to) {
   const std::string before = DecodeBase64(from).value_or("");
   const std::string after = DecodeBase64(to).value_or("");
   if (Trimmed(before) == Trimmed(after))
-    return ", which differ only in blanks or line ends around the text";
+    return ", which differ only in leading or trailing whitespace";
   const auto differs = std::ranges::mismatch(before, after).in1;
-  return fmt::format(", which first differ in line {}",
+  return fmt::format(", which first differ at line {}",
                      std::count(before.begin(), differs, '\n') + 1);
 }
 
@@ -179,7 +179,7 @@ void AddDisksOf(const InstanceView& instance, std::vector<std::string>& lines) {
         fmt::format("loses disk {} of {} ({})", disk.device, instance.name, Joined(facts)));
   }
   if (instance.undo_until && instance.state != InstanceState::kError)
-    lines.push_back(fmt::format("ends the undo of the last rebuild of {}", instance.name));
+    lines.push_back(fmt::format("the last rebuild of {} can no longer be undone", instance.name));
 }
 
 /// A group that shrinks keeps the members from NAME-1 on.
@@ -201,7 +201,7 @@ void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& en
     entry.losers.push_back(instance.uuid);
   }
   if (step.change.keeps_old_disks == false)
-    entry.details.emplace_back("the old disks cannot stay until the new instance has started");
+    entry.details.emplace_back("the old disks cannot be kept until the new instance has started");
 }
 
 std::string LineOf(const LabStep& step) {

@@ -63,8 +63,8 @@ class Runner {
       if (taken) continue;
       if (plan.loses_disks) {
         taken.error().message +=
-            fmt::format("; the run has stopped after {} of {} steps, and deletes no further disk",
-                        done, plan.steps.size());
+            fmt::format("; stopped after {} of {} steps; no more disks will be deleted", done,
+                        plan.steps.size());
       }
       return tl::unexpected(taken.error());
     }
@@ -167,7 +167,7 @@ class Runner {
       if (names.empty()) return true;
       if (std::exchange(before, names.size()) != names.size()) moved = waited;
       if (waited - moved >= patience)
-        return Fail(Code::kNotReady, "{} is not ready yet; run sf apply again to go on",
+        return Fail(Code::kNotReady, "{} is not ready yet; run sf apply again to continue",
                     names.front());
       const std::string others = before > 1 ? fmt::format(" and {} more", before - 1) : "";
       progress.Show(file_.path, "waiting for " + names.front() + others);

@@ -36,7 +36,7 @@ Result<std::vector<StepOutcome>> AskForDryRun(ApiClient& client, const Document&
     answer = client.Call(endpoints::kTrySteps, {}, request,
                          {.needs_newer_node = true, .caller_waits = WaitsForImage});
     if (answer || !IsAboutImage(answer.error())) return true;
-    progress.Show(file.path, "an image is being fetched");
+    progress.Show(file.path, "fetching an image");
     return !WaitsForImage(answer.error()) && !refused.insert(answer.error().field).second;
   }));
   return answer;
@@ -61,7 +61,7 @@ Result<std::vector<LabStep>> TryTogether(ApiClient& client, const Document& file
   std::vector<LabStep> tried;
   for (const StepOutcome& outcome : *answer) {
     if (outcome.step < 0 || outcome.step >= std::ssize(steps))
-      return Fail(Code::kUnavailable, "the node's plan has a step that was not asked for");
+      return Fail(Code::kUnavailable, "the node's plan contains an unexpected step");
     tried.push_back(steps[static_cast<std::size_t>(outcome.step)]);
     tried.back().change = outcome;
   }

@@ -140,12 +140,12 @@ tl::unexpected<Error> SyntaxError(const std::string& path, const std::string& te
   const Position begun = PositionOf(parser.context_mark);
   const std::string_view context = parser.context == nullptr ? "" : parser.context;
   if (context.ends_with("quoted scalar") && problem.starts_with("found unexpected"))
-    return MistakeAt(path, begun, "this quote is not closed");
+    return MistakeAt(path, begun, "unterminated quoted string");
   if (parser.error == YAML_SCANNER_ERROR && IsIndentedByTab(Lines(text)[found.line - 1]))
-    return MistakeAt(path, found, "this line is indented with a tab, but YAML takes only spaces");
+    return MistakeAt(path, found, "this line is indented with a tab, but YAML allows only spaces");
   if (context.empty() || begun.line == found.line) return MistakeAt(path, found, problem);
   return MistakeAt(path, found,
-                   fmt::format("{} {} that begins in line {}", problem, context, begun.line));
+                   fmt::format("{} {} that starts at line {}", problem, context, begun.line));
 }
 
 Result<Document> ReadYaml(const std::string& path, const std::string& text) {
@@ -166,11 +166,11 @@ Result<Document> ReadYaml(const std::string& path, const std::string& text) {
     if (event.type == YAML_STREAM_END_EVENT) return std::move(builder).Finish();
     if (!IsKnownTag(TagOf(event))) {
       return MistakeAt(path, PositionOf(event.start_mark),
-                       "sf does not know this tag; a text that begins with ! needs quotes");
+                       "unknown tag; a string that starts with ! must be quoted");
     }
     if (!quotes.Accepts(event, lines)) {
       return MistakeAt(path, PositionOf(event.start_mark),
-                       "this quote is not closed, or its further lines are not indented");
+                       "unterminated quoted string, or its continuation lines are not indented");
     }
     TRY(Build(event, builder));
   }
@@ -183,7 +183,7 @@ Result<Document> ReadYaml(const std::string& path, const std::string& text) {
 Result<Document> ParseYaml(const std::string& path, const std::string& bytes) {
   const std::string text = ToPlainText(bytes);
   if (const auto bad = FindBadUtf8(text)) {
-    return Fail(Code::kInvalid, "{}:{}: this line is not UTF-8; save the file as UTF-8", path,
+    return Fail(Code::kInvalid, "{}:{}: invalid UTF-8; save the file as UTF-8", path,
                 Advance({}, std::string_view(text).substr(0, *bad)).line);
   }
   // The JSON library would take a zero byte for the end of the file.

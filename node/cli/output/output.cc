@@ -77,7 +77,7 @@ std::string InWords(const json& object) {
 
 std::string NodeState(const NodeView& node) {
   return (node.state == "created" ? "up" : node.state) +
-         (node.is_network_node ? ", serves networks" : "") + (node.drained ? ", drained" : "");
+         (node.is_network_node ? ", network node" : "") + (node.drained ? ", drained" : "");
 }
 
 std::string ActorOf(const ActorView& by) {

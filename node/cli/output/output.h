@@ -16,7 +16,7 @@ enum class Format {
   kPlain,      ///< text as it is, null as "-", lists joined by commas, objects as JSON
   kTime,       ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
   kAddresses,  ///< of interfaces, with their floating ones: "10.0.0.20 (192.168.20.3)"
-  kNodeState,  ///< on a terminal: "up, serves networks, drained"
+  kNodeState,  ///< on a terminal: "up, network node, drained"
   kBytes,      ///< "1.1 GiB"; for scripts, the number
   kAge,        ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
   kActor,      ///< who caused an event

@@ -20,7 +20,8 @@ constexpr std::int64_t kMiB = 1 << 20;
 
 /// Says that only the waiting has ended, and ends by the signal, so that a shell notices it.
 void OnInterrupt(int signal) {
-  constexpr std::string_view kText = "\r\033[KNo longer waiting; what was begun goes on.\n";
+  constexpr std::string_view kText =
+      "\r\033[KStopped waiting; the operation continues in the background.\n";
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
   std::signal(signal, SIG_DFL);
   ::raise(signal);

@@ -107,7 +107,7 @@ RawTerminal::~RawTerminal() {
 
 Result<void> Confirm(const std::string& consequence) {
   ::tcflush(STDIN_FILENO, TCIFLUSH);  // What was typed before the question is no answer to it.
-  fmt::print(stderr, "{} Go on? [y/N]: ", Printable(consequence));
+  fmt::print(stderr, "{} Continue? [y/N]: ", Printable(consequence));
   std::string line;
   std::getline(std::cin, line);
   if (const std::string answer = Lowered(Trimmed(line)); answer == "y" || answer == "yes")

@@ -65,8 +65,8 @@ std::string ImageInWords(const DiskSpec& disk) {
 std::string DisksSection(const std::vector<DiskSpec>& disks, std::int64_t spare_gb, Style style) {
   std::vector<Cells> rows;
   for (const DiskSpec& disk : disks) {
-    std::string size = "that of its image";
-    if (rows.empty() && spare_gb > 0) size = fmt::format("its image + {} GB", spare_gb);
+    std::string size = "same as image";
+    if (rows.empty() && spare_gb > 0) size = fmt::format("image + {} GB", spare_gb);
     if (const std::int64_t own = disk.size_gb.value_or(0); own > 0)
       size = fmt::format("{} GB", own);
     const std::string bus = disk.bus.value_or("");
@@ -132,10 +132,10 @@ Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
   std::string ready = fmt::format("{} of {}", group.members_ready, group.keep);
   if (const std::int64_t outdated = group.members_serving - group.members_ready; outdated > 0)
     ready += fmt::format(", and {} outdated", outdated);
-  const std::string check = group.ready == "agent" ? "its agent answers"
+  const std::string check = group.ready == "agent" ? "its agent responds"
                             : group.ready.starts_with("tcp/")
-                                ? "it answers on port " + group.ready.substr(4)
-                                : "it runs";
+                                ? "it responds on port " + group.ready.substr(4)
+                                : "it is running";
   std::vector<std::string> ports;
   for (const PublishedPort& port : group.published) {
     const std::string place = port.is_public  ? "public port "
@@ -149,7 +149,7 @@ Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
           {"Address", group.address},
           {"Published ports", WithCommas(ports)},
           {"A member is ready when", check},
-          {"In a change", group.surge ? "an instance is added before one is replaced" : ""},
+          {"During updates", group.surge ? "an instance is added before one is replaced" : ""},
           {"CPUs", member.cpus},
           {"Memory", MemoryInWords(member.memory_mb)},
           {"PCI devices", member.devices},
@@ -283,7 +283,7 @@ Result<std::string> NewInstanceOnTerminal(ApiClient& client, const std::string& 
   if (instance.state == InstanceState::kError) return text;
   text += "\n";
   if (instance.password)
-    text += "Its password is shown only now: " + Printable(*instance.password) + "\n";
+    text += "Password (shown only once): " + Printable(*instance.password) + "\n";
   const bool has_ssh = instance.ssh_key && !instance.interfaces.empty();
   return text + fmt::format("To log in: {} {}\n", has_ssh ? "sf ssh" : "sf instance console",
                             Printable(ShortestReference(client, instance)));

@@ -57,7 +57,7 @@ Result<int> BuildInput::Open() {
     const FileDescriptor closed_afterwards = std::move(to);
     OutputRelay relay(closed_afterwards.get());
     (void)relay.Copy(STDIN_FILENO, [this]() -> Result<void> {
-      return has_ended_ ? Fail(Code::kConflict, "the command has ended") : Result<void>();
+      return has_ended_ ? Fail(Code::kConflict, "the command has exited") : Result<void>();
     });
     return relay.has_read();
   });

@@ -50,7 +50,7 @@ Result<std::string> KeyedDigestOf(const Variables& variables, const Settings& se
                     reinterpret_cast<const unsigned char*>(salt.data()),
                     crypto_pwhash_OPSLIMIT_INTERACTIVE, crypto_pwhash_MEMLIMIT_INTERACTIVE,
                     crypto_pwhash_ALG_ARGON2ID13) != 0) {
-    return Fail(Code::kInternal, "there is too little memory for the digest of the variables");
+    return Fail(Code::kInternal, "not enough memory to hash the variables");
   }
   return ToHex(digest);
 }

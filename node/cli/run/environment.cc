@@ -27,16 +27,17 @@ Result<void> Add(Variables& variables, std::string_view entry, const std::string
   const std::string name(equals == std::string_view::npos ? Trimmed(entry)
                                                           : entry.substr(0, equals));
   if (!IsVariableName(name) || entry.find('\0') != std::string_view::npos) {
-    return Fail(Code::kInvalid,
-                "{} is neither NAME=VALUE nor NAME; a name has letters, digits and underscores",
-                where);
+    return Fail(
+        Code::kInvalid,
+        "{}: expected NAME=VALUE or NAME, where NAME consists of letters, digits and underscores",
+        where);
   }
   if (equals != std::string_view::npos) {
     variables[name] = entry.substr(equals + 1);
   } else if (const char* const value = std::getenv(name.c_str())) {
     variables[name] = value;
   } else {
-    Warn(fmt::format("{} names a variable that is not set here", where));
+    Warn(fmt::format("{}: the variable is not set in your environment", where));
   }
   return {};
 }
@@ -50,8 +51,8 @@ void WarnOfQuotes(std::string_view entry, const std::string& where) {
     Warn(where + ": the quotes are part of the value, as with docker run");
   } else {
     Warn(where +
-         ": the quote is not closed, but the value ends with the line, as with docker run; use -e "
-         "NAME for a value of several lines");
+         ": unterminated quote; the value ends at the end of the line, as with docker run; use -e "
+         "NAME for a multi-line value");
   }
 }
 
@@ -78,7 +79,7 @@ Result<Variables> ReadVariables(const Arguments& given) {
   Variables variables;
   for (const std::string& file : All(given, "env-file")) TRY(AddFile(variables, file));
   for (const std::string& entry : All(given, "env")) {
-    TRY(Add(variables, entry, IsVariableName(entry) ? "-e " + entry : "a value of -e"));
+    TRY(Add(variables, entry, IsVariableName(entry) ? "-e " + entry : "argument of -e"));
   }
   return variables;
 }

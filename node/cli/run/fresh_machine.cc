@@ -76,8 +76,9 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
   machine->guest_.instance = member.instance;
   machine->lease_.emplace(client, member.instance, own.keep);
   if (!own.keep && !member.instance.lease)
-    return Fail(Code::kConflict,
-                "this node has an older release, which knows no leases; upgrade it, or use --keep");
+    return Fail(
+        Code::kConflict,
+        "this node runs an older release that does not support leases; upgrade it, or use --keep");
   if (is_taken && Has(own.given, "delete-after")) {
     const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
     TRY(OutlastOutage(client, [&] {
@@ -95,7 +96,8 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
 Result<void> FreshMachine::AddOwnKey() {
   if (Has(job_.given, "sshkey")) {
     const auto named = ReadSshKey(Text(job_.given, "sshkey"));
-    if (!named) return Fail(Code::kInvalid, "-i names an SSH key: {}", named.error().message);
+    if (!named)
+      return Fail(Code::kInvalid, "-i expects an SSH key file: {}", named.error().message);
     keys_ += "\n" + named->text;
   } else if (job_.keep) {
     const auto own = EnsureOwnKey();
@@ -120,7 +122,7 @@ Result<InstanceView> FreshMachine::Create() {
     if (made) return made;
     Error& refusal = made.error();
     const Shortage shortage = client::ShortageOf(refusal);
-    if (job_.wait && shortage == Shortage::kPermanent) refusal.message += "; waiting cannot help";
+    if (job_.wait && shortage == Shortage::kPermanent) refusal.message += "; waiting will not help";
     if (!IsTemporary(shortage)) return made;
     // A job waits for a device also without the flag.
     if (!job_.wait && refusal.reason != Reason::kDeviceBusy) {
@@ -140,9 +142,10 @@ Result<InstanceView> FreshMachine::CreateWithNetwork(json body) {
   std::string answer;
   network_ = TRY(client_.CallWithJson(endpoints::kCreateNetwork, {}, own, {.text = &answer})).uuid;
   body["network"].push_back({{"network_uuid", network_}});
-  auto made = json::parse(answer).contains(KeyOf(&NetworkView::reach))
-                  ? CreateDespiteOutage(client_, body)
-                  : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
+  auto made =
+      json::parse(answer).contains(KeyOf(&NetworkView::reach))
+          ? CreateDespiteOutage(client_, body)
+          : Fail(Code::kConflict, "this node runs an older release that does not support --reach");
   // The cluster deletes the network once the machine is gone.
   const auto deleted = OutlastOutage(
       client_, [this] { return client_.Call(endpoints::kDeleteNetwork, {network_}); });
@@ -158,7 +161,8 @@ Result<void> FreshMachine::AwaitBoot() {
   TRY(HeldInterruption::Check());
   ShowConsole(client_, guest_);
   if (booted.error().code == Code::kNotReady && !trusts && guest_.login.host_keys.empty())
-    booted.error().message += "; if its image prints no SSH host keys there, use --trust-first-key";
+    booted.error().message +=
+        "; if its image does not print SSH host keys to the console, use --trust-first-key";
   return booted;
 }
 

@@ -16,8 +16,8 @@ namespace sf::cli {
 namespace {
 
 constexpr std::string_view kSpoolFailed = "failed";
-constexpr std::string_view kCannotWrite = "it cannot write their files";
-constexpr std::string_view kWereKilled = "it has killed their processes, or has rebooted";
+constexpr std::string_view kCannotWrite = "it cannot write the spool files";
+constexpr std::string_view kWereKilled = "it killed the spool processes or rebooted";
 
 /// The user's profile may have printed lines before the greeting.
 std::string GreetingOf(const Dialogue& dialogue) {
@@ -26,7 +26,8 @@ std::string GreetingOf(const Dialogue& dialogue) {
 
 tl::unexpected<Error> SpoolIsLost(std::string_view cause) {
   return Fail(Code::kUnavailable,
-              "the connection broke: the guest has lost the command's streams; {}", cause);
+              "connection lost, and the guest no longer has the command's input and output: {}",
+              cause);
 }
 
 }  // namespace
@@ -80,7 +81,7 @@ Result<std::string_view> GuestSpool::Read(int output, std::size_t begin, std::si
       TRY(Ask(fmt::format("read_piece {} {} {} {}", output, block, begin / block,
                           (before + size + block - 1) / block)));
   if (bytes.size() < before || bytes.size() - before < size)
-    return SpoolIsLost("their files were cut short");
+    return SpoolIsLost("the spool files were truncated");
   return bytes.substr(before, size);
 }
 
@@ -129,7 +130,7 @@ Result<bool> GuestSpool::AskOnce(const std::string& request, std::string_view by
 
 Result<std::string_view> GuestSpool::Ask(const std::string& request, std::string_view bytes) {
   if (TRY(AskOnce(request, bytes))) return dialogue_->answer();
-  Hint("the connection broke; the command goes on while sf connects again");
+  Hint("connection lost; the command keeps running while sf reconnects");
   const auto deadline = std::chrono::steady_clock::now() + kLongestOutage;
   for (;;) {
     const auto connected = Reconnect();
@@ -137,7 +138,7 @@ Result<std::string_view> GuestSpool::Ask(const std::string& request, std::string
     if (!connected && connected.error().code != Code::kNotReady)
       return tl::unexpected(connected.error());
     if (std::chrono::steady_clock::now() > deadline) {
-      return Fail(Code::kUnavailable, "the connection broke, and has not returned in {} minutes{}",
+      return Fail(Code::kUnavailable, "connection lost; could not reconnect within {} minutes{}",
                   kLongestOutage.count(), connected ? "" : ": " + connected.error().message);
     }
     if (!connected) std::this_thread::sleep_for(std::chrono::milliseconds(500));
@@ -158,7 +159,7 @@ Result<void> GuestSpool::Reconnect() {
   TRY(options_.check());
   if (options_.check_when_broken) TRY(options_.check_when_broken());
   if (const auto there = ssh_.CheckInstance(); !there)
-    return Fail(Code::kUnavailable, "the connection broke: {}", there.error().message);
+    return Fail(Code::kUnavailable, "connection lost: {}", there.error().message);
   return Fail(Code::kNotReady, "{}", dialogue.error().message);
 }
 

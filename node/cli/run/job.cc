@@ -90,14 +90,14 @@ Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Stream
   const std::string fifo = ".sf-variables-" + RandomHex(8);
   std::atomic<bool> has_ended = false;
   const auto check_runs = [&has_ended]() -> Result<void> {
-    return has_ended ? Fail(Code::kConflict, "the command has ended") : Result<void>();
+    return has_ended ? Fail(Code::kConflict, "the command has exited") : Result<void>();
   };
   const auto send = [&]() -> Result<void> {
     const auto values = TRY(PipedText::Start(ExportScript(job.variables) + "true\n"));
     const SshSession::Streams own{
         .input = values->descriptor(), .output = STDERR_FILENO, .check = check_runs};
     if (TRY(ssh.Run(Script("job_variables.sh", {fifo}), own)) == 0) return {};
-    return Fail(Code::kConflict, "the guest could not take the variables");
+    return Fail(Code::kConflict, "cannot pass the environment variables to the guest");
   };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses destructors after TRY.
   const std::shared_future<Result<void>> sent = std::async(std::launch::async, send).share();
   streams.check = [&sent] {
@@ -161,24 +161,27 @@ Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent
 
 std::vector<Parameter> JobParameters() {
   std::vector<Parameter> parameters = {
-      {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
-      {"[command]", "to run instead of a shell", {}, Type::kCommand},
-      {"--in PATH", "copy this file, or the content of this directory, to the working directory"},
+      {"[image]", "a name from sf image list, a URL, or a file such as ./disk.qcow2"},
+      {"[command]", "command to run instead of a shell", {}, Type::kCommand},
+      {"--in PATH", "copy this file, or the contents of this directory, to the working directory"},
       {"--out PATH", "relative path to copy back, also after a failure", {}, Type::kMany},
-      {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
-      {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
+      {"-e,--env",
+       "set a variable: NAME=VALUE, or NAME to pass its local value",
+       {},
+       Type::kVariable},
+      {"--env-file", "file with one NAME=VALUE per line", {}, Type::kMany},
       {"--from GROUP", "take a member of this group instead of creating a machine"},
       {"--wait DURATION",
        "wait this long for quota, capacity, an address, a device or a member, as in 2h"},
-      {"--keep", "do not delete the machine, and give it your SSH key", {}, Type::kSwitch},
+      {"--keep", "keep the machine afterwards, and add your SSH key to it", {}, Type::kSwitch},
       {"--reach LIST", kReachHelp},
       {"--name", "name of the machine (default: a word and some digits)"},
-      {"-l,--login USER", "user (default: the one that the guest reports, or root)"},
+      {"-l,--login USER", "user to log in as (default: the guest's login user, or root)"},
       {"--trust-first-key", "do not wait for the guest to report host keys", {}, Type::kSwitch},
-      {"--boot-timeout DURATION", "give up if the console is silent for this time (default: 10m)"},
-      {"--rm", "delete the machine afterwards, as by default", {}, Type::kSwitch},
+      {"--boot-timeout DURATION", "give up after this long without console output (default: 10m)"},
+      {"--rm", "delete the machine afterwards (the default)", {}, Type::kSwitch},
       {"-t,--tty",
-       "has no effect, like -it: the command gets a terminal if sf has one",
+       "ignored, as is -it: the command gets a terminal if sf has one",
        {},
        Type::kSwitch}};
   std::ranges::copy_if(InstanceParameters(), std::back_inserter(parameters), &Parameter::IsFlag);
@@ -193,11 +196,12 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
           .keep = has("keep")};
   if (has("from") == (has("image") || has("disk") || has("diskspec")))
     return Fail(Code::kInvalid,
-                "name either an image, as in sf run debian:13, or a group with --from");
+                "specify either an image, as in sf run debian:13, or a group with --from");
   if (has("reach") && (has("from") || has("network") || has("floated") || has("networkspec")))
     return Fail(Code::kInvalid,
-                "--reach makes a network for the machine; for another one, see sf network reach");
-  if (has("rm") && job.keep) return Fail(Code::kInvalid, "--rm contradicts --keep");
+                "--reach creates a new network for the machine; for an existing network, use sf "
+                "network reach");
+  if (has("rm") && job.keep) return Fail(Code::kInvalid, "--rm cannot be combined with --keep");
   if (has("in")) TRY(CheckInPath(Text(given, "in")));
   for (const std::string& typed : All(given, "out")) job.out.push_back(TRY(ReadOutPath(typed)));
   if (has("boot-timeout"))

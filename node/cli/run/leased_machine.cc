@@ -34,8 +34,7 @@ void CatchNextStop() {
 /// The warning goes to the terminal, because the user does not watch a redirected standard error.
 void WarnAndStop(int signal) {
   constexpr std::string_view kWarning =
-      "\nsf: warning: a stopped job loses its machine; continue it within a minute, with fg or "
-      "bg\n";
+      "\nsf: warning: a suspended job loses its machine; resume it within a minute with fg or bg\n";
   const int saved_errno = errno;
   const int terminal = ::open("/dev/tty", O_WRONLY | O_CLOEXEC);
   [[maybe_unused]] const auto written =
@@ -51,7 +50,7 @@ void WarnAndStop(int signal) {
 LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bool keep)
     : client_(client), uuid_(instance.uuid), keep_(keep) {
   if (keep) {
-    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n",
+    fmt::print(stderr, "sf: keeping {0}; to delete it: sf instance rm {0}\n",
                ReferenceTo(instance.name_space, instance.name));
     return;
   }
@@ -70,13 +69,14 @@ LeasedMachine::~LeasedMachine() {
       client_, [this] { return client_.Call(endpoints::kDeleteInstance, {uuid_}); },
       kRestartOfDaemon);
   if (!deleted && deleted.error().code != Code::kNotFound)
-    Warn("the machine ends with its lease, because it cannot be deleted now: " +
+    Warn("cannot delete the machine now; it will be deleted when its lease expires: " +
          deleted.error().message);
 }
 
 Result<void> LeasedMachine::Check() const {
   if (gone_)
-    return Fail(Code::kNotFound, "the machine was deleted; sf instance events {} says why", uuid_);
+    return Fail(Code::kNotFound,
+                "the machine was deleted; for the reason, see sf instance events {}", uuid_);
   return HeldInterruption::Check();
 }
 

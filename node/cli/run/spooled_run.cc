@@ -99,7 +99,8 @@ class SpooledRun {
         end_mark_ = TRY(spool_->CutOutputs());
       if (!output_.has_ended || !errors_.has_ended) continue;
       if (state.status) return *state.status;
-      return Fail(Code::kUnavailable, "the command has left no status; its parent was killed");
+      return Fail(Code::kUnavailable,
+                  "the command's exit status is unknown: its parent process was killed");
     }
   }
 

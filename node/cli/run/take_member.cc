@@ -34,7 +34,8 @@ Result<void> CheckFlags(const Job& job) {
     if (flag.IsFlag() && Has(job.given, key) && key != "sshkey" && key != "namespace" &&
         key != "delete-after")
       return Fail(Code::kInvalid,
-                  "--{} does not go with --from: the group has made the machine already", key);
+                  "--{} cannot be combined with --from: the group has already created the machine",
+                  key);
   }
   return {};
 }
@@ -73,13 +74,13 @@ Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& gro
   if (!key) {
     return Fail(Code::kConflict,
                 "the members of group {0} have none of your SSH keys, and no agent that could add "
-                "one; give them yours: sf group set {0} -i KEY.pub",
+                "one; add your key with: sf group set {0} -i KEY.pub",
                 group);
   }
   if (key->IsUnprotected() || CanAskForPassphrase()) return {};
   return Fail(Code::kConflict,
-              "the members of group {} have no agent, so they need your key {}. It has a "
-              "passphrase, and there is neither a terminal nor an ssh-agent",
+              "the members of group {} have no agent, so they need your key {}. It requires a "
+              "passphrase, but no terminal or ssh-agent is available",
               group, key->identity);
 }
 
@@ -122,7 +123,7 @@ class MemberWaiter {
     const auto fail = [&refusal](std::string_view cause) {
       return Fail(Code::kNotReady, "{}: {}", refusal, cause);
     };
-    if (group.keep == 0) return fail("it keeps no members");
+    if (group.keep == 0) return fail("the group is set to keep 0 members");
     FindShortage(group);
     const Shortage shortage = client::ShortageOf(lack_);
     if (shortage == Shortage::kPermanent && group.members.empty()) return fail(lack_.message);

@@ -45,7 +45,7 @@ Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
   while (!answer_.ends_with(mark)) {
     TRY(check());
     if (answer_.size() > kLongestAnswer)
-      return Fail(Code::kConflict, "the guest's answer is too long");
+      return Fail(Code::kConflict, "the guest's response is too long");
     std::array<pollfd, 3> ends = {
         {{.fd = from_.get(), .events = POLLIN, .revents = 0},
          {.fd = request.empty() ? -1 : to_.get(), .events = POLLOUT, .revents = 0},

@@ -104,9 +104,9 @@ std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   const std::string name = ReferenceTo(guest.instance.name_space, guest.instance.name);
   if (guest.login.host_keys.empty() &&
       ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
-    return fmt::format("the boot of {} has failed, because its disk is full", name);
+    return fmt::format("{} failed to boot: its disk is full", name);
   if (guest.login.from_agent && guest.instance.agent_state == kAgentDegraded)
-    return fmt::format("cloud-init has failed in {0}; see sf instance consoledata {0}", name);
+    return fmt::format("cloud-init failed in {0}; see sf instance consoledata {0}", name);
   return "";
 }
 
@@ -174,11 +174,11 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
     }
     if (waited - changed >= silence) {
       const std::string& cause = server.last_error();
-      return Fail(Code::kNotReady, "{} has not come up{}, and its console has been silent for {} s",
-                  name, cause.empty() ? "" : " (" + cause + ")", silence.count());
+      return Fail(Code::kNotReady, "{} did not come up{}: no console output for {} s", name,
+                  cause.empty() ? "" : " (" + cause + ")", silence.count());
     }
     if (waited > kLongestBoot)
-      return Fail(Code::kNotReady, "{} has not come up within an hour; see its console", name);
+      return Fail(Code::kNotReady, "{} did not come up within an hour; check its console", name);
     if (is_built) progress.Show(name, StateInWords(guest));
     if (!is_built) progress.Show(client, guest.instance);
     return false;
@@ -198,7 +198,7 @@ Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance) {
   if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
   if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
   if (guest.login.host_keys.empty()) {
-    Hint(fmt::format("{} has not reported its host keys, so the first one is trusted",
+    Hint(fmt::format("{} has not reported its host keys; trusting the first one it presents",
                      instance.name));
   }
   return guest;
@@ -227,9 +227,10 @@ std::string WhyNoKeyFits(const Guest& guest) {
   if (!OwnKeysIn(keys).empty()) return "";
   const std::string remedy = HasLiveAgent(guest) ? "add yours with sf instance add-key " + name
                                                  : "use sf instance console " + name;
-  if (keys.empty()) return fmt::format("{} was made without an SSH key; {}", name, remedy);
-  return fmt::format("{} was made with an SSH key that is not in ~/.ssh; name it with -i, or {}",
-                     name, remedy);
+  if (keys.empty()) return fmt::format("{} was created without an SSH key; {}", name, remedy);
+  return fmt::format(
+      "{} was created with an SSH key that is not in ~/.ssh; specify it with -i, or {}", name,
+      remedy);
 }
 
 }  // namespace sf::cli

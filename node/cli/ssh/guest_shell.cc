@@ -36,7 +36,7 @@ Result<int> GuestShell::Finish(const std::string& script, const ByteSource& inpu
   bool is_refused = false;
   const auto sent = input([&](std::string_view bytes) -> Result<void> {
     is_refused = !WriteAll(to_.get(), bytes);
-    return is_refused ? Fail(Code::kConflict, "the guest has stopped reading") : Result<void>();
+    return is_refused ? Fail(Code::kConflict, "the guest stopped accepting data") : Result<void>();
   });
   to_ = FileDescriptor();
   from_ = FileDescriptor();
@@ -51,13 +51,13 @@ Result<std::string> GuestShell::Exchange(const std::string& script) {
   std::string answer;
   std::array<char, 16 << 10> piece{};
   while (!answer.ends_with(end_of_answer_)) {
-    if (answer.size() > longest) return Fail(Code::kConflict, "the guest's answer is too long");
+    if (answer.size() > longest) return Fail(Code::kConflict, "the guest's response is too long");
     const ssize_t count = ::read(from_.get(), piece.data(), piece.size());
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) {
       const Result<int>& status = status_.get();
       if (!status) return tl::unexpected(status.error());
-      return Fail(Code::kConflict, "it could not be copied");
+      return Fail(Code::kConflict, "the copy failed");
     }
     answer.append(piece.data(), static_cast<std::size_t>(count));
   }

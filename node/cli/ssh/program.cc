@@ -68,7 +68,7 @@ std::unique_lock<std::mutex> HoldProgramStarts() {
 Result<Pipe> MakePipe() {
   const auto no_start = HoldProgramStarts();
   int ends[2];
-  if (::pipe(ends) != 0) return FailErrno("make", "a pipe");
+  if (::pipe(ends) != 0) return FailErrno("create", "a pipe");
 #ifdef F_SETPIPE_SZ  // A large pipe lets tar and ssh wait less for each other.
   ::fcntl(ends[1], F_SETPIPE_SZ, 1 << 20);
 #endif
@@ -161,7 +161,7 @@ Result<int> RunProgram(const std::vector<std::string>& words) {
 std::function<Result<void>()> TimeLimit(std::chrono::seconds time) {
   return [deadline = std::chrono::steady_clock::now() + time]() -> Result<void> {
     if (std::chrono::steady_clock::now() < deadline) return {};
-    return Fail(Code::kUnavailable, "the guest does not answer");
+    return Fail(Code::kUnavailable, "the guest is not responding");
   };
 }
 
@@ -176,8 +176,8 @@ std::string OwnPath() {
 Result<void> FindViewer(ApiClient& /*client*/, const Arguments& given, nlohmann::json& /*body*/) {
   if (!FindProgram(kViewer).empty()) return {};
   return Fail(Code::kInternal,
-              "{} is not installed (Debian has it in virt-viewer); `sf instance vdiconsolefile {}`"
-              " writes the file for one elsewhere",
+              "{} is not installed (Debian package: virt-viewer); to use a viewer on another "
+              "machine, get its connection file with `sf instance vdiconsolefile {}`",
               kViewer, Text(given, "instance"));
 }
 
@@ -185,7 +185,7 @@ Result<void> OpenViewer(ApiClient& /*client*/, const Arguments& /*given*/,
                         const std::string& answer) {
   const SecretFile file = TRY(SecretFile::Make(answer, ".vv"));
   if (TRY(RunProgram({kViewer, file.path()})) == 0) return {};
-  return Fail(Code::kInternal, "{} ended badly", kViewer);
+  return Fail(Code::kInternal, "{} exited with an error", kViewer);
 }
 
 }  // namespace sf::cli

@@ -72,7 +72,8 @@ Result<void> OfferKey(const ApiClient& client, const Guest& guest,
       WhyNoKeyFits(guest).empty() || !TRY(RefusesAllKeys(words, name)))
     return {};
   // After a no, a password may still work.
-  if (!Confirm(fmt::format("{} accepts none of your SSH keys. Its agent can add yours.", name)))
+  if (!Confirm(fmt::format("{} rejected all your SSH keys. sf can add your key through the agent.",
+                           name)))
     return {};
   const SshKey key = TRY(EnsureOwnKey());
   words.push_back(TRY(IdentityOption(key.identity)));
@@ -135,7 +136,7 @@ Result<int> RunReconnecting(ApiClient& client, const Arguments& given,
   SshSession::Options options{
       .user = NamedUser(given), .identities = All(given, "identity"), .patience = kLongestOutage};
   if (options.identities.empty()) options.identities = IdentitiesFor(guest);
-  const HeldInterruption held("ending the command");
+  const HeldInterruption held("stopping the command");
   const auto ssh = TRY(SshSession::Open(client, guest, options));
   std::string line;
   for (const std::string& word : All(given, "command")) line += (line.empty() ? "" : " ") + word;
@@ -150,14 +151,15 @@ Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) 
   const bool reconnects = Has(given, "reconnect");
   if (reconnects && (!Has(given, "command") || Has(given, "tty") || Has(given, "forward") ||
                      Has(given, "no-command")))
-    return Fail(Code::kInvalid, "--reconnect needs a command, and does not go with -t, -L or -N");
+    return Fail(Code::kInvalid,
+                "--reconnect requires a command and cannot be combined with -t, -L or -N");
   const auto find = [&]() -> Result<InstanceView> {
     if (reconnects) TRY(UseAllNodes(client));
     return client.Call(endpoints::kGetInstance, {SplitUser(Text(given, "instance")).instance});
   };
   auto found = find();
   if (reconnects && !found && found.error().code == Code::kUnavailable) {
-    Warn(fmt::format("{}; trying again for {} minutes", found.error().message,
+    Warn(fmt::format("{}; retrying for up to {} minutes", found.error().message,
                      kLongestOutage.count()));
     found = OutlastOutage(client, find);
   }
@@ -173,21 +175,21 @@ Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) 
 Verb SshCommand() {
   Verb verb = MakeVerb(
       "ssh", endpoints::kCreateTicket,
-      "Log in to an instance with ssh, without an address or route. It waits for a guest that "
-      "boots, and knows its user and its host keys. A command after the instance runs instead of a "
-      "shell, and gets all arguments that follow it.",
+      "Log in to an instance with ssh; no address or route is needed. Waits for the guest to boot, "
+      "and looks up its user and host keys. A command after the instance runs instead of a shell, "
+      "with all arguments that follow it.",
       "ssh web1 uptime", Nothing(),
       {{"instance", "its name or UUID, or USER@NAME"},
-       {"[command]", "to run instead of a shell", {}, Type::kCommand},
-       {"-l,--login USER", "user (default: the one that the instance shows)"},
-       {"-i,--identity FILE", "file with a private key (default: yours that the instance has)"},
+       {"[command]", "command to run instead of a shell", {}, Type::kCommand},
+       {"-l,--login USER", "user to log in as (default: the instance's login user)"},
+       {"-i,--identity FILE", "private key file (default: your key that the instance has)"},
        {"-L,--forward SPEC",
         "forward a local port through the guest, as in ssh: 8080:localhost:80",
         {},
         Type::kMany},
        {"-N,--no-command", "only forward ports", {}, Type::kSwitch},
-       {"--reconnect", "let the command outlive a broken connection", {}, Type::kSwitch},
-       {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
+       {"--reconnect", "keep the command running if the connection drops", {}, Type::kSwitch},
+       {"-t,--tty", "allocate a terminal for the command", {}, Type::kSwitch}});
   verb.run = &Ssh;
   return verb;
 }

@@ -56,7 +56,7 @@ Result<std::map<std::string, Guest>> ListSshHosts(ApiClient& client) {
   for (Guest& guest : TRY(AwaitAll(client))) {
     std::string name = guest.instance.name;
     if (hosts.contains(name)) name += "-" + guest.instance.uuid.substr(0, 8);
-    if (guest.login.host_keys.empty()) Warn(name + " shows no SSH host keys");
+    if (guest.login.host_keys.empty()) Warn(name + " has not reported its SSH host keys");
     hosts.emplace(std::move(name), std::move(guest));
   }
   return hosts;

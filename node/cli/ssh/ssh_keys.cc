@@ -79,11 +79,10 @@ Result<SshKey> ReadSshKey(const std::string& file) {
   const auto bytes = ReadWhole(file);
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
   const std::string text(Trimmed(ToUtf8(*bytes)));
-  if (text.empty()) return Fail(Code::kInvalid, "{} is empty, and so has no SSH key", file);
+  if (text.empty()) return Fail(Code::kInvalid, "SSH key file {} is empty", file);
   if (text.find(kPrivateKey) != std::string::npos) {
     if (!file.ends_with(".pub") && Exists(file + ".pub")) return ReadSshKey(file + ".pub");
-    return Fail(Code::kInvalid, "{} is a private key: name the public one, which ends with .pub",
-                file);
+    return Fail(Code::kInvalid, "{} is a private key; specify the public key (.pub) instead", file);
   }
   // If ssh gets only a public key, it asks the ssh-agent for the private one.
   const std::string secret = fs::path(file).replace_extension();
@@ -109,20 +108,21 @@ std::vector<SshKey> OwnKeys() {
 Result<SshKey> EnsureOwnKey() {
   const fs::path folder = SshFolder();
   if (folder.empty() || (::mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST))
-    return Fail(Code::kInvalid, "no SSH key can be made in $HOME/.ssh; name a public key with -i");
+    return Fail(Code::kInvalid,
+                "cannot create an SSH key in $HOME/.ssh; specify a public key with -i");
   const FileDescriptor lock(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
   ::flock(lock.get(), LOCK_EX);
   if (const auto keys = OwnKeys(); !keys.empty()) return keys.front();
   const fs::path file = folder / "id_ed25519";
   if (Exists(file))
-    return Fail(Code::kInvalid, "{0}.pub is missing; make it: ssh-keygen -y -f {0} >{0}.pub",
+    return Fail(Code::kInvalid, "{0}.pub is missing; create it with: ssh-keygen -y -f {0} >{0}.pub",
                 file.string());
   if (Exists(file.string() + ".pub"))
-    return Fail(Code::kInvalid, "{}.pub has no private half; name a public key with -i",
+    return Fail(Code::kInvalid, "{}.pub has no private key; specify a public key with -i",
                 file.string());
   if (TRY(RunProgram({"ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file})) != 0)
-    return Fail(Code::kInternal, "ssh-keygen could not make {}", file.string());
-  fmt::print(stderr, "sf: made the SSH key {}\n", file.string());
+    return Fail(Code::kInternal, "ssh-keygen could not create {}", file.string());
+  fmt::print(stderr, "sf: created SSH key {}\n", file.string());
   return ReadSshKey(file.string() + ".pub");
 }
 

@@ -29,11 +29,11 @@ Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style sty
   const auto operation = TRY(client.Call(endpoints::kGetAgentOperation, {made.operation_uuid}));
   const CommandResult result = TRY(AwaitOperation(client, operation)).result;
   if (result.return_code.value_or(0) != 0)
-    return Fail(Code::kConflict, "the guest has not taken the password: {}", result.errors);
+    return Fail(Code::kConflict, "cannot set the password in the guest: {}", result.errors);
   json shown = json::parse(answer);
   // The command of an older node does not name the user.
   if (const std::string user(Trimmed(result.output)); IsLoginUser(user)) {
-    Hint("this is the password of the user " + user);
+    Hint("this is the password for user " + user);
     shown["user"] = user;
   }
   return Outcome{
@@ -42,7 +42,7 @@ Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style sty
 
 Verb PasswordVerb() {
   Verb verb = MakeVerb("password", endpoints::kSetPassword,
-                       "Give the login user a new password for the console, and print it once.",
+                       "Reset the console password of the login user, and print it once.",
                        "password web1", Lines(), {{"instance", "its name or UUID"}});
   verb.run = &SetPassword;
   return verb;
@@ -52,7 +52,7 @@ Result<Outcome> AddLoginKey(ApiClient& client, const Arguments& given, Style /*s
   const SshKey key = TRY(Has(given, "file") ? ReadSshKey(Text(given, "file")) : EnsureOwnKey());
   // The base64 of every public key begins with the length of its type's name.
   if (key.text.find(" AAAA") == std::string::npos)
-    return Fail(Code::kInvalid, "{} has no public key in the format of OpenSSH",
+    return Fail(Code::kInvalid, "{} does not contain an OpenSSH public key",
                 Has(given, "file") ? Text(given, "file") : key.identity);
   TRY(AddKeyByAgent(client, Text(given, "instance"), key.text));
   return Outcome{};
@@ -61,8 +61,8 @@ Result<Outcome> AddLoginKey(ApiClient& client, const Arguments& given, Style /*s
 Verb AddLoginKeyVerb() {
   Verb verb = MakeVerb(
       "add-key", endpoints::kExecuteInGuest,
-      "Let an SSH key log in, by the agent. The key is on the disk, so a rebuild removes it.",
-      "add-key web1", Nothing(), {kAgentOf, {"[file]", "with a public key (default: yours)"}});
+      "Authorize an SSH key through the agent. It is stored on the disk, so a rebuild removes it.",
+      "add-key web1", Nothing(), {kAgentOf, {"[file]", "public key file (default: your own key)"}});
   verb.run = &AddLoginKey;
   return verb;
 }
@@ -77,8 +77,8 @@ Result<void> AwaitKey(ApiClient& client, const std::string& instance,
   const CommandResult result =
       TRY(AwaitOperation(client, operations.back(), least_patience)).result;
   if (result.return_code.value_or(0) == 0) return {};
-  return Fail(Code::kConflict, "the instance {} is yours, but has not taken the key: {}", instance,
-              result.errors);
+  return Fail(Code::kConflict, "instance {} is now yours, but adding the SSH key failed: {}",
+              instance, result.errors);
 }
 
 Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
@@ -104,14 +104,14 @@ std::vector<Verb> AgentVerbs() {
           AgentExecuteVerb(),
           AgentUploadVerb(),
           AgentDownloadVerb(),
-          MakeVerb("operations", endpoints::kListAgentOperations,
-                   "List the operations of the agent.", "operations web1 --all",
+          MakeVerb("operations", endpoints::kListAgentOperations, "List agent operations.",
+                   "operations web1 --all",
                    Table({{"UUID", &AgentOperationView::uuid},
                           {"STATE", &AgentOperationView::state},
                           {"COMMAND", {&AgentOperationView::commands, 0, &AgentCommand::command}},
                           {"ERROR", &AgentOperationView::error_message}}),
                    {kAgentOf,
-                    {"-a,--all", "with operations that ended within the last day",
+                    {"-a,--all", "include operations that finished within the last day",
                      &AgentOperationQuery::all, Type::kSwitch}})};
 }
 

@@ -80,10 +80,10 @@ Result<std::string> WholeOutput(ApiClient& client, const std::string& text,
 
 void WarnOfEarlyEnd(const CommandResult& result) {
   if (result.timed_out && !result.return_code) {
-    return Warn("timed out, and the agent does not respond; the command may still be running");
+    return Warn("timed out, and the agent is not responding; the command may still be running");
   }
   if (result.output_open)
-    Warn("a background process still has the output open; what it writes from now on is lost");
+    Warn("a background process still has the output open; any further output is lost");
   if (result.output_truncated) Warn("the command's standard output was truncated");
   if (result.errors_truncated) Warn("the command's standard error was truncated");
   if (result.timed_out) Warn("timed out; the command was killed");
@@ -96,9 +96,9 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
       TRY(is_plain ? RunPlain(client, given) : RunKillable(client, given));
   const std::string& line = Text(given, "command");
   if (line.starts_with("--stdin") || line.starts_with("--timeout")) {
-    Warn("--stdin and --timeout count only before the name of the instance");
+    Warn("--stdin and --timeout must come before the instance name");
   } else if (HasUnreadInput()) {
-    Warn("the command got no standard input; put --stdin before the name of the instance");
+    Warn("standard input was not passed to the command; put --stdin before the instance name");
   }
   const CommandResult& result = done.result;
   Outcome outcome;
@@ -109,7 +109,7 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
     std::fwrite(errors.data(), 1, errors.size(), stderr);
     outcome.text = TRY(WholeOutput(client, result.output, result.output_blob));
     if (is_plain && outcome.text.find("\uFFFD") != std::string::npos)
-      Warn("the agent passes only text, and has replaced other bytes; sf ssh passes all");
+      Warn("the agent replaced non-text bytes in the output; use sf ssh for binary data");
     outcome.status = static_cast<int>(result.return_code.value_or(0) & 0xff);
   }
   WarnOfEarlyEnd(result);
@@ -120,18 +120,19 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
 }  // namespace
 
 Verb AgentExecuteVerb() {
-  Verb verb = MakeVerb(
-      "execute", endpoints::kExecuteInGuest,
-      "Run a command in an instance by its agent. sf exits with the status of the command, as ssh "
-      "does. Put --stdin and --timeout before the instance; with either, Ctrl-C kills the command.",
-      "execute web1 uname -a", RawText(),
-      {{"instance", "its name or UUID"},
-       {"command", "a line for the guest's shell"},
-       {"--stdin", "pass standard input to the command, up to 64 KiB", {}, Type::kSwitch},
-       {"--timeout",
-        "kill the command after this time, like 30s, and exit with 124",
-        {},
-        Type::kSeconds}});
+  Verb verb =
+      MakeVerb("execute", endpoints::kExecuteInGuest,
+               "Run a command in an instance through its agent. sf exits with the status of the "
+               "command, as ssh does. Put --stdin and --timeout before the instance; with either, "
+               "Ctrl-C kills the command.",
+               "execute web1 uname -a", RawText(),
+               {{"instance", "its name or UUID"},
+                {"command", "command line to run in the guest's shell"},
+                {"--stdin", "pass standard input to the command, up to 64 KiB", {}, Type::kSwitch},
+                {"--timeout",
+                 "kill the command after this time, like 30s, and exit with 124",
+                 {},
+                 Type::kSeconds}});
   verb.calls.push_back({endpoints::kRunInGuest});
   verb.run = &ExecuteCommandLine;
   return verb;

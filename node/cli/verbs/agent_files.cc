@@ -55,8 +55,8 @@ Result<AgentOperationView> PutAsBlob(ApiClient& client, const Arguments& given,
                              {.artifact_type = "other"});
   if (!uploaded && uploaded.error().reason == Reason::kQuotaExceeded) {
     uploaded.error().message += fmt::format(
-        "; a file over {} KiB is stored in the cluster on its way to the guest, so it needs free "
-        "disk quota; sf cp needs none",
+        "; a file over {} KiB is temporarily stored in the cluster and counts against the disk "
+        "quota; use sf cp to avoid this",
         kMaxInlineBytes >> 10);
   }
   const ArtifactView artifact = TRY(std::move(uploaded));
@@ -142,7 +142,7 @@ Result<Outcome> DownloadFromGuest(ApiClient& client, const Arguments& given, Sty
 
 Verb AgentUploadVerb() {
   Verb verb = MakeVerb(
-      "upload", endpoints::kWriteGuestFile, "Copy a file into an instance, by its agent.",
+      "upload", endpoints::kWriteGuestFile, "Copy a file into an instance through its agent.",
       "upload web1 motd /etc/motd", Nothing(),
       {{"instance", "its name or UUID"},
        {"file", "local file to read"},
@@ -155,7 +155,7 @@ Verb AgentUploadVerb() {
 
 Verb AgentDownloadVerb() {
   Verb verb = MakeVerb("download", endpoints::kReadGuestFile,
-                       "Copy a file out of an instance, by its agent.",
+                       "Copy a file out of an instance through its agent.",
                        "download web1 /etc/motd motd", Nothing(),
                        {{"instance", "its name or UUID"},
                         {"source", "path in the instance"},

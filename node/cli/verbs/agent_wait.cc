@@ -25,7 +25,8 @@ Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView 
     }
     if (!std::exchange(completed.answer, "").empty()) answered = waited;
     if (waited - answered >= patience) {
-      return Fail(Code::kNotReady, "agent operation {} is still {} after {} s; it continues",
+      return Fail(Code::kNotReady,
+                  "agent operation {} is still {} after {} s; it continues in the background",
                   operation.uuid, state, patience.count());
     }
     progress.Show("agent operation", state);

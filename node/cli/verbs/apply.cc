@@ -56,8 +56,8 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   }
   if (!trial.is_whole && !std::ranges::all_of(prepared.plan.steps, &LabStep::deletes)) {
     prepared.warnings.emplace_back(
-        "there are too many changes to check that all of them fit together; the run stops at the "
-        "first one that does not");
+        "too many changes to validate together in advance; the run will stop at the first one that "
+        "fails");
   }
   return prepared;
 }
@@ -135,7 +135,8 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   Prepared prepared = TRY(PrepareInTurn(client, file, wish, lock));
   PrintPlan(client, prepared, style);
   if (prepared.plan.loses_disks && !Has(given, "yes")) {
-    if (::isatty(STDIN_FILENO) != 1) return Fail(Code::kConflict, "this deletes disks; add --yes");
+    if (::isatty(STDIN_FILENO) != 1)
+      return Fail(Code::kConflict, "this would delete disks; pass --yes to confirm");
     // The answer may take hours, or never come. So the run releases the lock, and plans again
     // afterwards.
     lock.Release();
@@ -143,7 +144,8 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
     const auto confirmed = std::move(prepared.entries);
     prepared = TRY(PrepareInTurn(client, file, wish, lock));
     if (prepared.entries != confirmed)
-      return Fail(Code::kConflict, "the namespace has changed since this plan; run sf apply again");
+      return Fail(Code::kConflict,
+                  "the namespace has changed since this plan was shown; run sf apply again");
   }
   const LabObjects present =
       TRY(RunPlan(client, file, prepared.plan, std::move(prepared.present), lock));
@@ -153,16 +155,16 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
 }  // namespace
 
 Verb ApplyCommand() {
-  Verb verb = MakeVerb(
-      "apply", endpoints::kCreateInstance,
-      "Create or update the networks, instances and groups of a lab file. Only what this file "
-      "has made is changed.",
-      "apply lab.yaml", Nothing(),
-      {{"file", "YAML or JSON, as sf export prints it; - for standard input"},
-       {"--dry-run", "only check the file and print the plan", {}, Type::kSwitch},
-       {"--delete", "delete the file's objects, with their disks", {}, Type::kSwitch},
-       {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
-       {"-y,--yes", "do not ask before disks are deleted", {}, Type::kSwitch}});
+  Verb verb =
+      MakeVerb("apply", endpoints::kCreateInstance,
+               "Create or update the networks, instances and groups of a lab file. Only objects "
+               "that belong to this file are changed.",
+               "apply lab.yaml", Nothing(),
+               {{"file", "YAML or JSON, as printed by sf export; - for standard input"},
+                {"--dry-run", "only check the file and print the plan", {}, Type::kSwitch},
+                {"--delete", "delete the file's objects, with their disks", {}, Type::kSwitch},
+                {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
+                {"-y,--yes", "delete disks without asking for confirmation", {}, Type::kSwitch}});
   verb.run = &Apply;
   return verb;
 }

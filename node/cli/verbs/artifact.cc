@@ -40,25 +40,25 @@ Result<Outcome> Upload(ApiClient& client, const Arguments& given, Style style) {
 }
 
 Verb UploadVerb() {
-  Verb verb = MakeVerb(
-      "upload", endpoints::kFinishUpload,
-      "Upload a file. Disks can use it as sf://upload/NAMESPACE/NAME.",
-      "upload debian.qcow2 debian", ArtifactRecord(),
-      {{"file", "local file"},
-       {"name", "name of the upload"},
-       {"--source-url", "instead of sf://upload/NAMESPACE/NAME", &UploadFinish::source_url},
-       {"--type", "image (default), or other", &UploadFinish::artifact_type},
-       {"--shared", "share with all namespaces; for administrators", &UploadFinish::shared,
-        Type::kSwitch},
-       NamespaceFlag()});
+  Verb verb = MakeVerb("upload", endpoints::kFinishUpload,
+                       "Upload a file. Disks can use it as sf://upload/NAMESPACE/NAME.",
+                       "upload debian.qcow2 debian", ArtifactRecord(),
+                       {{"file", "local file"},
+                        {"name", "name of the upload"},
+                        {"--source-url", "source URL to use instead of sf://upload/NAMESPACE/NAME",
+                         &UploadFinish::source_url},
+                        {"--type", "image (default), or other", &UploadFinish::artifact_type},
+                        {"--shared", "share with all namespaces; for administrators",
+                         &UploadFinish::shared, Type::kSwitch},
+                        NamespaceFlag()});
   verb.run = &Upload;
   return verb;
 }
 
 Verb DownloadVerb() {
-  Verb verb =
-      MakeVerb("download", endpoints::kGetArtifact, "Download the newest version to a new file.",
-               "download debian disk.qcow2", Nothing(), {kArtifact, {"destination", "the file"}});
+  Verb verb = MakeVerb("download", endpoints::kGetArtifact,
+                       "Download the newest version to a new file.", "download debian disk.qcow2",
+                       Nothing(), {kArtifact, {"destination", "local file to create"}});
   verb.follow = [](ApiClient& client, const Arguments& given,
                    const std::string& answer) -> Result<void> {
     return DownloadNewest(client, TRY(ParseAnswer<ArtifactView>(answer)),
@@ -81,7 +81,7 @@ std::vector<Verb> UploadVerbs() {
 std::vector<Verb> VersionVerbs() {
   return {
       MakeVerb("versions", endpoints::kListArtifactVersions,
-               "List the versions of an artifact, the oldest first.", "versions debian",
+               "List the versions of an artifact, oldest first.", "versions debian",
                Table({{"VERSION", &VersionView::index},
                       {"BLOB", &VersionView::uuid},
                       {"BYTES", &VersionView::size},
@@ -92,7 +92,7 @@ std::vector<Verb> VersionVerbs() {
           "Set how many versions of an artifact are kept.", "max-versions UUID 5", Nothing(),
           {kArtifact, {"number", "at least 1", &MaxVersionsRequest::max_versions, Type::kNumber}}),
       MakeVerb("delete-version", endpoints::kDeleteArtifactVersion,
-               "Delete a version. An artifact without versions is deleted.",
+               "Delete a version. Deleting the last version deletes the artifact.",
                "delete-version UUID 1", Nothing(), {kArtifact, {"version", "its number"}})};
 }
 
@@ -117,7 +117,7 @@ Verb ListArtifactsVerb() {
              {"VERSION", &ArtifactView::index},
              {"STATE", &ArtifactView::state},
              {"SOURCE", &ArtifactView::source_url}}),
-      {{"-n,--node", "only those that are on this node", &ArtifactQuery::node}, ChildrenFlag()});
+      {{"-n,--node", "only artifacts stored on this node", &ArtifactQuery::node}, ChildrenFlag()});
   verb.follow = &WarnOfMissingFiles;
   return verb;
 }
@@ -132,10 +132,9 @@ Noun ArtifactNoun() {
       {ListArtifactsVerb(),
        MakeVerb("show", endpoints::kGetArtifact, "Show an image.", "show debian", ArtifactRecord(),
                 {kArtifact}),
-       MakeVerb("cache", endpoints::kCacheArtifact,
-                "Fetch an image before it is needed; does not wait for it.",
+       MakeVerb("cache", endpoints::kCacheArtifact, "Prefetch an image in the background.",
                 "cache http://example.com/debian.qcow2", ArtifactRecord(),
-                {{"url", "where to fetch it", &CacheRequest::url},
+                {{"url", "URL of the image", &CacheRequest::url},
                  {"--shared", "share with all namespaces; for administrators",
                   &CacheRequest::shared, Type::kSwitch},
                  NamespaceFlag()}),
@@ -145,7 +144,7 @@ Noun ArtifactNoun() {
        MakeVerb("delete-all", endpoints::kDeleteAllArtifacts, "Delete all images of the namespace.",
                 "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()}),
        MakeVerb("share", endpoints::kShareArtifact,
-                "Share an image: of system with all namespaces, of a parent with its children.",
+                "Share a system image with all namespaces, or a parent's image with its children.",
                 "share debian", Nothing(), {kArtifact}),
        MakeVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare UUID",
                 Nothing(), {kArtifact}),

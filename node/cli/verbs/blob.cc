@@ -7,9 +7,9 @@ namespace sf::cli {
 
 Noun BlobNoun() {
   const Parameter blob = {"blob", "its UUID"};
-  Verb download =
-      MakeVerb("download", endpoints::kGetBlob, "Download a blob to a new file.",
-               "download UUID disk.qcow2", Nothing(), {blob, {"destination", "the file"}});
+  Verb download = MakeVerb("download", endpoints::kGetBlob, "Download a blob to a new file.",
+                           "download UUID disk.qcow2", Nothing(),
+                           {blob, {"destination", "local file to create"}});
   download.follow = [](ApiClient& client, const Arguments& given,
                        const std::string& answer) -> Result<void> {
     return DownloadBlob(client, TRY(ParseAnswer<BlobView>(answer)), Text(given, "destination"));
@@ -25,7 +25,7 @@ Noun BlobNoun() {
                        {"ON", &BlobView::locations},
                        {"USES", &BlobView::reference_count},
                        {"LAST USED", &BlobView::last_used, Format::kTime}}),
-                {{"-n,--node", "only those on this node", &BlobQuery::node}}),
+                {{"-n,--node", "only blobs stored on this node", &BlobQuery::node}}),
        MakeVerb("show", endpoints::kGetBlob, "Show a blob.", "show UUID",
                 Record({{"UUID", &BlobView::uuid},
                         {"State", &BlobView::state},

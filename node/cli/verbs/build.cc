@@ -58,7 +58,7 @@ Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
   std::optional<int> status = TRY(std::move(spooled));
   if (!status) status = TRY(machine.ssh().Run(script, streams));
   if (status == 0) return {};
-  return Fail(Code::kConflict, "the guest could not be cleaned; its user {} needs sudo for that",
+  return Fail(Code::kConflict, "cannot clean up the guest; this requires sudo for user {}",
               machine.ssh().user());
 }
 
@@ -79,7 +79,7 @@ Result<InstanceView> ShutDown(ApiClient& client, const FreshMachine& machine) {
     if (instance.power_state == PowerState::kOff) return true;
     progress.Show("build", "shutting down");
     if (waited < kShutdownPatience) return false;
-    return Fail(Code::kNotReady, "the guest has not shut down within {} minutes",
+    return Fail(Code::kNotReady, "the guest did not shut down within {} minutes",
                 kShutdownPatience.count());
   };
   TRY(Watch(client, endpoints::kGetInstance, {instance.uuid}, instance, is_off));
@@ -101,7 +101,7 @@ Result<AskedSnapshot> BeginSnapshot(ApiClient& client, const std::string& instan
     }
     const auto by_device = TRY(client.Call(endpoints::kTakeSnapshot, {instance}));
     if (!by_device.empty()) return by_device.begin()->second;
-    return Fail(Code::kConflict, "the machine has no disk that could be kept");
+    return Fail(Code::kConflict, "the machine has no disk to save as an image");
   });
 }
 
@@ -116,7 +116,7 @@ Result<void> AwaitDiskCopy(ApiClient& client, const FreshMachine& machine,
     const auto taken = std::ranges::find(all, asked.blob_uuid, &SnapshotView::blob_uuid);
     if (taken == all.end()) return false;
     if (taken->state != SnapshotState::kError) return taken->state == SnapshotState::kCreated;
-    return Fail(Code::kInternal, "the snapshot has failed: {}", taken->error_message.value_or(""));
+    return Fail(Code::kInternal, "the snapshot failed: {}", taken->error_message.value_or(""));
   };
   return Watch(client, endpoints::kListSnapshots, {machine.guest().instance.uuid}, all,
                is_complete);
@@ -160,7 +160,8 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   job.digests_all = true;
   BuildInput input;
   if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
-    return Fail(Code::kInvalid, "name a command; a shell in its place needs a terminal");
+    return Fail(Code::kInvalid,
+                "no command specified, and an interactive shell requires a terminal");
   TRY(CheckNewImageName(client, name));
   BuildRecipe recipe = TRY(BuildRecipe::Read(client, job));
   std::string answer;
@@ -171,11 +172,14 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
     if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
     if (present && TRY(IsRepeat(client, *present, recipe))) {
       if (input.IsIdle())
-        Warn("standard input has sent nothing yet, and is not compared; a file would be");
-      if (!job.out.empty()) Warn("--out gets nothing, because no command has run");
-      return Announce(answer, style,
-                      fmt::format("{} is unchanged; it was built {} ago (--fresh builds it again)",
-                                  present->name, AgeInWords(present->created_at.value_or(0))));
+        Warn(
+            "standard input has no data yet, so it was not checked for changes; redirect it from a "
+            "file");
+      if (!job.out.empty()) Warn("nothing was copied for --out, because the command did not run");
+      return Announce(
+          answer, style,
+          fmt::format("{} is unchanged; it was built {} ago (use --fresh to rebuild it)",
+                      present->name, AgeInWords(present->created_at.value_or(0))));
     }
   }
 
@@ -185,8 +189,8 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const JobEnd end = TRY(machine->RunJob(descriptor));
   TRY(HeldInterruption::Check());
   if (end.status != 0) {
-    fmt::print(stderr, "sf: the command has ended with {}, so {} stays as it was\n", end.status,
-               name);
+    fmt::print(stderr, "sf: the command exited with status {}; image {} was not changed\n",
+               end.status, name);
     return Outcome{.text = {}, .status = end.status};
   }
   recipe.UseInput(input.Close());
@@ -200,9 +204,9 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const ImageView image =
       TRY(OutlastOutage(client, [&] { return AskImage(client, name, &answer); }));
   for (const std::string& group : image.groups)
-    Hint(fmt::format("its members get the new image with sf group roll {}", group));
+    Hint(fmt::format("to update the group's members to the new image: sf group roll {}", group));
   const std::string size = BytesInWords(static_cast<double>(image.size.value_or(0)));
-  return Announce(answer, style, fmt::format("{} is built; it has {}", image.name, size));
+  return Announce(answer, style, fmt::format("Built image {} ({}).", image.name, size));
 }
 
 }  // namespace
@@ -210,12 +214,12 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
 Verb BuildCommand() {
   std::vector<Parameter> parameters = JobParameters();
   parameters.insert(parameters.begin(), {"result", "the name of the new image"});
-  parameters.push_back({"--fresh", "build also if nothing has changed", {}, Type::kSwitch});
-  Verb verb = MakeVerb(
-      "build", endpoints::kCreateInstance,
-      "Run a command on a fresh machine, and keep its disk as an image. A repeat with the same "
-      "base, command, files and settings starts no machine.",
-      "build ci debian:13 --in setup -- sh install.sh", Nothing(), std::move(parameters));
+  parameters.push_back({"--fresh", "build even if nothing has changed", {}, Type::kSwitch});
+  Verb verb =
+      MakeVerb("build", endpoints::kCreateInstance,
+               "Run a command on a fresh machine, and save its disk as an image. The build is "
+               "skipped if the base, command, files and settings are unchanged.",
+               "build ci debian:13 --in setup -- sh install.sh", Nothing(), std::move(parameters));
   verb.run = &Build;
   verb.failure = kJobFailed;
   return verb;

@@ -51,7 +51,7 @@ std::string AsOperand(const fs::path& path) {
 /// With `into_folder`, `destination` is a folder, and is made if it is missing.
 Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& destination,
                     bool into_folder) {
-  if (!Exists(source)) return Fail(Code::kInvalid, "it does not exist");
+  if (!Exists(source)) return Fail(Code::kInvalid, "no such file or directory");
   return CopyToGuest(ssh, source, {AsOperand(destination), NameOf(source).string(), into_folder});
 }
 
@@ -73,7 +73,7 @@ Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& d
   const std::string pack =
       Script("download.sh", {AsOperand(source), AsOperand(parent), AsOperand(name)});
   const Arrival arrival{name, into_folder ? name : destination.filename(), {.is_from_job = false}};
-  const HeldInterruption held("deleting the part that was copied");
+  const HeldInterruption held("deleting the partial copy");
   // A folder that is not writable may have entries that are.
   const bool is_merged = fs::is_directory(fs::symlink_status(arrival.destination, error));
   auto done = is_merged ? Result<void>() : CheckDestination(arrival.destination);
@@ -87,7 +87,9 @@ Result<std::string> GuestOf(const std::vector<Location>& sources, const Location
   const std::optional<std::string>& from = sources.front().guest;
   const auto is_there = [&from](const Location& one) { return one.guest == from; };
   if (from.has_value() == destination.guest.has_value() || !std::ranges::all_of(sources, is_there))
-    return Fail(Code::kInvalid, "name an instance on one side, as in sf cp notes.txt web1:/tmp");
+    return Fail(Code::kInvalid,
+                "either the source or the destination must be an instance, as in sf cp notes.txt "
+                "web1:/tmp");
   if (!from && std::ranges::none_of(sources, &Exists, &Location::path))
     return Fail(Code::kInvalid, "{} does not exist", sources.front().path);
   return from.value_or(destination.guest.value_or(""));
@@ -104,7 +106,8 @@ Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
     const fs::path name = NameOf(source);
     if (const auto earlier = copied_files.find(name); earlier != copied_files.end()) {
       if (earlier->second == source.lexically_normal()) return {};
-      return Fail(Code::kConflict, "it would replace the copy of {}", earlier->second.string());
+      return Fail(Code::kConflict, "would overwrite the file just copied from {}",
+                  earlier->second.string());
     }
     TRY(destination.guest ? Upload(ssh, source, destination.path, into_folder)
                           : Download(ssh, source, destination.path, into_folder));
@@ -119,7 +122,7 @@ Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
     Error& error = done.error();
     if (error.code == Code::kUnauthorized) return tl::unexpected(error);
     if (error.code == Code::kNotFound && source.path.find_first_of("*?") != std::string::npos)
-      error.message += "; patterns are not expanded in the guest, so copy the directory";
+      error.message += "; wildcards are not expanded in the guest; copy the directory instead";
     fmt::print(stderr, "sf: {}: {}\n", Printable(source.path), Printable(error.message));
     if (status == 0) status = ExitCodeOf(error.code);
     if (error.code == Code::kUnavailable || error.code == Code::kNotReady) break;
@@ -131,8 +134,10 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
   std::vector<Location> sources;
   for (const std::string& word : All(given, "paths")) sources.push_back(ToLocation(word));
   if (std::ranges::count(All(given, "paths"), "-") > 0)
-    return Fail(Code::kInvalid, "sf cp copies no streams; use sf ssh web1 cat FILE, or name ./-");
-  if (sources.size() < 2) return Fail(Code::kInvalid, "name a source and a destination");
+    return Fail(
+        Code::kInvalid,
+        "sf cp does not support '-'; use sf ssh web1 cat FILE, or ./- for a file of that name");
+  if (sources.size() < 2) return Fail(Code::kInvalid, "specify a source and a destination");
   const Location destination = sources.back();
   sources.pop_back();
   const auto [user, name] = SplitUser(TRY(GuestOf(sources, destination)));
@@ -152,21 +157,21 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
 }  // namespace
 
 Verb CopyCommand() {
-  Verb verb = MakeVerb(
-      "cp", endpoints::kCreateTicket,
-      "Copy files and directories to or from an instance, with ssh.", "cp site web1:/tmp",
-      Nothing(),
-      {{"paths",
-        "sources, and then the destination; INSTANCE:PATH or USER@INSTANCE:PATH is in the guest. "
-        "DIR/. is only the content of a directory",
-        {},
-        Type::kMany},
-       {"-l,--login USER", "user (default: the one that the instance shows)"},
-       {"-i,--identity FILE", "file with a private key (default: yours that the instance has)"},
-       {"-r,--recursive",
-        "has no effect: directories are always copied whole",
-        {},
-        Type::kSwitch}});
+  Verb verb =
+      MakeVerb("cp", endpoints::kCreateTicket,
+               "Copy files and directories to or from an instance, with ssh.", "cp site web1:/tmp",
+               Nothing(),
+               {{"paths",
+                 "sources, and then the destination; INSTANCE:PATH or USER@INSTANCE:PATH is in the "
+                 "guest. DIR/. copies only the contents of a directory",
+                 {},
+                 Type::kMany},
+                {"-l,--login USER", "user to log in as (default: the instance's login user)"},
+                {"-i,--identity FILE", "private key file (default: your matching key)"},
+                {"-r,--recursive",
+                 "has no effect: directories are always copied recursively",
+                 {},
+                 Type::kSwitch}});
   verb.run = &Copy;
   return verb;
 }

@@ -29,9 +29,10 @@ View SnapshotTable() {
 
 Result<void> CheckLabel(const ApiClient& client, const Arguments& given) {
   if (!Has(given, "label") && Has(given, "delete-snapshot-after-label"))
-    return Fail(Code::kInvalid, "--delete-snapshot-after-label needs a --label");
+    return Fail(Code::kInvalid, "--delete-snapshot-after-label requires --label");
   if (!Has(given, "label") || client.patience().count() > 0) return {};
-  return Fail(Code::kInvalid, "--label needs the finished snapshot: do not use --async continue");
+  return Fail(Code::kInvalid,
+              "--label must wait for the snapshot and cannot be used with --async continue");
 }
 
 /// Asks before new snapshots displace the oldest ones of their disks.
@@ -55,13 +56,13 @@ Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
                                artifact.blobs.size(), oldest.device, AgeInWords(oldest.created));
   }
   if (consequence.empty()) return {};
-  return Confirm(consequence + "A label would keep it.");
+  return Confirm(consequence + "To keep it, label it first.");
 }
 
 Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
   TRY(CheckLabel(client, given));
   if (!Has(given, "label") && !Has(given, "device") && !Has(given, "thin")) {
-    Hint(fmt::format("only a snapshot with a name can be restored: sf instance snapshot {} NAME",
+    Hint(fmt::format("only named snapshots can be restored: sf instance snapshot {} NAME",
                      Text(given, "instance")));
   }
   return MayAsk(given) ? ConfirmDisplacement(client, given) : Result<void>();
@@ -87,7 +88,8 @@ Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
             return Fail(Code::kConflict, "the snapshot of {} failed: {}", device,
                         row->error_message.value_or(""));
           if (waited >= client.patience())
-            return Fail(Code::kNotReady, "the snapshot is not finished after {} s; it continues",
+            return Fail(Code::kNotReady,
+                        "the snapshot is not finished after {} s; it continues in the background",
                         client.patience().count());
           progress->Show("snapshot of " + device, ToString(row->state), row->progress);
           return false;
@@ -131,12 +133,15 @@ Result<void> LabelSnapshot(ApiClient& client, const Arguments& given, const std:
 
 Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
   if (!Has(given, "name") && !Has(given, "snapshot"))
-    return CheckLacks(given, {"keep"}, "needs a name: sf instance snapshot INSTANCE NAME --keep N");
-  if (Has(given, "snapshot")) TRY(CheckLacks(given, {"name"}, "is a second name for the snapshot"));
+    return CheckLacks(given, {"keep"},
+                      "requires a snapshot name: sf instance snapshot INSTANCE NAME --keep N");
+  if (Has(given, "snapshot"))
+    TRY(CheckLacks(given, {"name"}, "cannot be used with a snapshot name argument"));
   verb.run = &TakeNamedSnapshot;
-  return CheckLacks(given, {"device", "label", "delete-snapshot-after-label", "thin"},
-                    fmt::format("does not go with {}, which keeps all disks in full",
-                                Has(given, "name") ? "--name" : "a name"));
+  return CheckLacks(
+      given, {"device", "label", "delete-snapshot-after-label", "thin"},
+      fmt::format("cannot be used with {}: a named snapshot contains all disks in full",
+                  Has(given, "name") ? "--name" : "a snapshot name"));
 }
 
 // Programs get one kind of row, so they must ask for the named snapshots.
@@ -193,23 +198,23 @@ Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Styl
 Verb SnapshotVerb() {
   Verb take = MakeVerb(
       "snapshot", endpoints::kTakeSnapshot,
-      "Take a snapshot, and wait for it. With a name, it has all disks, and can be restored.",
+      "Take a snapshot, and wait for it. A named snapshot includes all disks and can be restored.",
       "snapshot web1 before", SnapshotTable(),
       {{"instance", "its name or UUID"},
-       {"[snapshot]", "its name; without one, it has only the first disk"},
+       {"[snapshot]", "snapshot name; an unnamed snapshot includes only the first disk"},
        {"--keep",
-        "add the time to the name, and keep only so many of this series",
+        "append a timestamp to the name, and keep only this many snapshots of the series",
         {},
         Type::kNumber},
-       {"--name", "the name as a flag; sf then waits only as long as --async says"},
-       {"-a,--all", "all its disks", &SnapshotRequest::all, Type::kSwitch},
-       {"-d,--device", "this disk: vda, vdc, ...", &SnapshotRequest::device},
+       {"--name", "snapshot name, as an option; --async then limits how long sf waits"},
+       {"-a,--all", "include all disks", &SnapshotRequest::all, Type::kSwitch},
+       {"-d,--device", "disk to snapshot: vda, vdc, ...", &SnapshotRequest::device},
        {"-l,--label", "label for the snapshot of the first disk"},
        {"--delete-snapshot-after-label",
         "delete the snapshot, but keep the label",
         {},
         Type::kSwitch},
-       {"--thin", "only what the disk has besides its image", &SnapshotRequest::thin,
+       {"--thin", "store only the differences from the base image", &SnapshotRequest::thin,
         Type::kSwitch},
        YesFlag()});
   take.calls.push_back({endpoints::kListSnapshots});
@@ -220,11 +225,11 @@ Verb SnapshotVerb() {
 }
 
 Verb ListSnapshotsVerb() {
-  Verb verb = MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, the oldest first.",
+  Verb verb = MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, oldest first.",
                        "snapshots web1", SnapshotTable(),
-                       {{"[instance]", "its name or UUID, also of a deleted one (default: all)"},
+                       {{"[instance]", "its name or UUID, even if deleted (default: all)"},
                         {"--named",
-                         "only the named ones, which --json and --simple otherwise leave out",
+                         "only named snapshots, which --json and --simple otherwise omit",
                          {},
                          Type::kSwitch},
                         ChildrenFlag()});

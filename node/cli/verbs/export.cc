@@ -20,14 +20,15 @@ Result<void> KeepOnlyObjectsOf(const std::string& file, LabObjects& present) {
   std::erase_if(present.instances, is_of_others);
   std::erase_if(present.groups, is_of_others);
   if (present.networks.empty() && present.instances.empty() && present.groups.empty())
-    return Fail(Code::kNotFound, "nothing here belongs to a file with the name {}", file);
+    return Fail(Code::kNotFound, "no objects in this namespace belong to a lab file named {}",
+                file);
   return {};
 }
 
 void WarnOfLeavingNetworks(const LabObjects& present) {
   for (const auto& [uuid, name] : present.network_names) {
     if (std::ranges::count(present.networks, name, &NetworkView::name) == 0)
-      Warn(fmt::format("network {} is being deleted, and is left out", name));
+      Warn(fmt::format("network {} is being deleted; skipping it", name));
   }
 }
 
@@ -54,16 +55,17 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
   std::string text;
   for (const std::string& line : exported.owners) text += CommentOf(line);
   if (!text.empty())
-    text += CommentOf("To change these objects by this file, use sf apply --adopt.");
+    text += CommentOf("To manage these objects with this file, use sf apply --adopt.");
   return Outcome{text + ToYaml(InShortForms(exported.lab))};
 }
 
 }  // namespace
 
 Verb ExportCommand() {
-  Verb verb = MakeVerb("export", endpoints::kListInstances,
-                       "Print the namespace as a file for sf apply.", "export > lab.yaml",
-                       Nothing(), {{"[name]", "only what belongs to the file with this name"}});
+  Verb verb =
+      MakeVerb("export", endpoints::kListInstances,
+               "Print the namespace as a lab file for sf apply.", "export > lab.yaml", Nothing(),
+               {{"[name]", "only objects that belong to the lab file with this name"}});
   verb.run = &Export;
   return verb;
 }

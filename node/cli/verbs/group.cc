@@ -60,14 +60,13 @@ View GroupRecord() {
 }
 
 std::vector<Parameter> KeepParameters() {
-  return {
-      {"--keep", "how many instances (default 1)", &GroupCreate::keep, Type::kNumber},
-      {"--ready PROBE",
-       "health check: created (default), agent: its agent has answered, or tcp/PORT: it accepts "
-       "connections there",
-       &GroupCreate::ready},
-      {"--surge", "add an extra member during a rolling update", &GroupCreate::surge,
-       Type::kSwitch}};
+  return {{"--keep", "number of instances (default 1)", &GroupCreate::keep, Type::kNumber},
+          {"--ready PROBE",
+           "health check: created (default), agent (the agent has responded), or tcp/PORT (the "
+           "port accepts connections)",
+           &GroupCreate::ready},
+          {"--surge", "add an extra member during a rolling update", &GroupCreate::surge,
+           Type::kSwitch}};
 }
 
 /// Those of an instance, which all members have.
@@ -143,7 +142,7 @@ Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
       client, endpoints::kGetGroup, {group.uuid}, group, [&](Elapsed waited) -> Result<bool> {
         if (group.complete || client.patience().count() == 0) return true;
         if (HasFailed(group)) {
-          return Fail(Code::kConflict, "{0}: {1}; the cluster tries again, see sf group show {0}",
+          return Fail(Code::kConflict, "{0}: {1}; the cluster will retry, see sf group show {0}",
                       ReferenceTo(group.name_space, group.name), *group.problem);
         }
         if (waited >= client.patience()) {
@@ -160,7 +159,7 @@ Verb CreateGroupVerb() {
   std::ranges::move(KeepParameters(), std::back_inserter(parameters));
   Verb verb = MakeVerb(
       "create", endpoints::kCreateGroup,
-      "Create a group: instances that are replaced, with fresh disks, when one of them is gone.",
+      "Create a group of identical instances. Missing members are replaced, with fresh disks.",
       "create web debian:13 --keep 3", GroupRecord(), std::move(parameters), &InstanceRequest);
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
     TRY(AddDefaults(client, given, body));
@@ -189,11 +188,10 @@ Verb SetGroupVerb() {
     }
   }
   std::ranges::move(KeepParameters(), std::back_inserter(parameters));
-  Verb verb =
-      MakeVerb("set", endpoints::kChangeGroup,
-               "Change a group. Its instances are replaced one by one, with fresh disks, each when "
-               "the last one is ready.",
-               "set web --keep 5", GroupRecord(), std::move(parameters), &InstanceChange);
+  Verb verb = MakeVerb("set", endpoints::kChangeGroup,
+                       "Change a group. Its instances are replaced one by one, with fresh disks, "
+                       "each after the previous one is ready.",
+                       "set web --keep 5", GroupRecord(), std::move(parameters), &InstanceChange);
   verb.prepare = &NestAndShow;
   verb.follow = &WaitUntilComplete;
   verb.calls.push_back({endpoints::kGetGroup});
@@ -210,7 +208,7 @@ Verb ReplacingVerb(std::string_view name, const endpoints::Operation& endpoint,
 
 Verb TakeVerb() {
   Verb verb = MakeVerb("take", endpoints::kTakeMember,
-                       "Take a ready instance out of a group, which fills its place.",
+                       "Take a ready instance out of a group. The group creates a replacement.",
                        "take web ci-7 -i ~/.ssh/id_ed25519.pub",
                        Record({{"UUID", &InstanceView::uuid},
                                {"Name", &InstanceView::name},
@@ -218,7 +216,7 @@ Verb TakeVerb() {
                                {"Addresses", &InstanceView::interfaces, Format::kAddresses}}),
                        {kGroup,
                         {"name", "new name of the instance", &TakeRequest::name},
-                        {"-i,--sshkey FILE", "file with an SSH public key, which its agent adds"},
+                        {"-i,--sshkey FILE", "SSH public key file to add through the agent"},
                         {"-I,--sshkeydata KEY", "the SSH public key itself"}},
                        &InstanceChange);
   verb.follow = [](ApiClient& client, const Arguments& given,
@@ -260,14 +258,15 @@ Noun GroupNoun() {
                      "Replace all instances one by one, with fresh disks and the newest images.",
                      "roll web"),
        ReplacingVerb("undo", endpoints::kUndoGroupChange,
-                     "Go back to the last settings with which the group was complete.", "undo web"),
+                     "Roll back to the last settings with which all members were ready.",
+                     "undo web"),
        TakeVerb(),
        PublishVerb(endpoints::kPublishGroupPort, endpoints::kPublishPublicGroupPort,
                    "Publish a port, with a load balancer over all ready instances.",
                    "publish web 80",
-                   {kGroup, {"port", "outside port; 443:8443 if the instances use another one"}}),
+                   {kGroup, {"port", "external port; 443:8443 if the instances use another one"}}),
        MakeVerb("unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
-                "unpublish web 80", Nothing(), {kGroup, {"port", "outside port"}}),
+                "unpublish web 80", Nothing(), {kGroup, {"port", "external port"}}),
        DeleteGroupVerb(), EventsVerb("group", endpoints::kListGroupEvents, "events web"),
        SetMetadataVerb("group", endpoints::kGroupMetadata, "set-metadata web owner ops"),
        DeleteMetadataVerb("group", endpoints::kGroupMetadata, "delete-metadata web owner")}};

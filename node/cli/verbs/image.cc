@@ -117,7 +117,7 @@ Result<Outcome> ShowImage(ApiClient& client, const Arguments& given, Style style
 Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
   if (artifact.error_message) return Fail(Code::kConflict, "{}", *artifact.error_message);
   if (NewestVersionOf(artifact).virtual_size != 0) return {};
-  return Fail(Code::kConflict, "{} is no disk image, or is cut off, or refers to other files",
+  return Fail(Code::kConflict, "{} is not a disk image, is truncated, or refers to other files",
               WithoutQueries(url));
 }
 
@@ -128,7 +128,8 @@ Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::
         client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}}, IsPacked(file));
     if (!named && named.error().code == Code::kNotFound)
       named.error().message +=
-          "; if an answer was lost, it has become the image: see sf image show " + name;
+          "; if a response was lost, the image may already have been added: see sf image show " +
+          name;
     return named;
   };
   auto added = WithUpload(client, file, name, {.name_space = client.name_space()}, add);
@@ -140,7 +141,7 @@ Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::
 Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::string& url) {
   const auto before = TRY(client.Call(endpoints::kListArtifacts));
   const ArtifactView artifact = TRY(FetchImage(client, url));
-  const HeldInterruption held("deleting what was fetched");
+  const HeldInterruption held("deleting the download");
   auto named = CheckIsDisk(artifact, url);
   if (named)
     named = NameImage(
@@ -156,8 +157,10 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
   const std::string& source = Text(given, "source");
   const bool is_url = source.find("://") != std::string::npos;
   if (std::error_code ignored; !is_url && !std::filesystem::exists(source, ignored)) {
-    return Fail(Code::kInvalid, "{} is neither a file nor a URL (usage: sf image add NAME FILE)",
-                source);
+    return Fail(
+        Code::kInvalid,
+        "invalid source '{}': expected an existing file or a URL (usage: sf image add NAME FILE)",
+        source);
   }
   TRY(CheckNewImageName(client, name));
   TRY(is_url ? AddFromUrl(client, name, source) : AddFromFile(client, name, source));
@@ -167,10 +170,10 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
 /// Returns the UUID of the artifact of `image`, if the namespace may change it.
 Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& image) {
   if (!image.artifact_uuid)
-    return Fail(Code::kConflict, "{} is a short name of the cluster, and no file of it is stored",
-                image.name);
+    return Fail(Code::kConflict,
+                "{} is a cluster-wide short name whose image has not been downloaded", image.name);
   if (image.name_space != client.name_space()) {
-    return Fail(Code::kConflict, "{} is shared by the namespace {}, which alone can change it",
+    return Fail(Code::kConflict, "{} is shared by namespace {}; only that namespace can change it",
                 image.name, image.name_space.value_or(""));
   }
   return *image.artifact_uuid;
@@ -182,15 +185,15 @@ Result<void> DeleteNamed(ApiClient& client, const std::string& name, bool is_con
   const bool is_fetched_again =
       image.kind == ImageKind::kShortName || image.kind == ImageKind::kUrl;
   if (!image.groups.empty() && !is_fetched_again && !is_confirmed) {
-    const std::string consequence = fmt::format("Without {}, these groups can make no members: {}.",
-                                                name, fmt::join(image.groups, ", "));
+    const std::string consequence = fmt::format(
+        "Without {}, these groups cannot create members: {}.", name, fmt::join(image.groups, ", "));
     if (::isatty(STDIN_FILENO) != 1)
-      return Fail(Code::kConflict, "{} Add --yes to delete it all the same", consequence);
+      return Fail(Code::kConflict, "{} Pass --yes to delete it anyway", consequence);
     TRY(Confirm(consequence));
   }
   TRY(client.Call(endpoints::kDeleteArtifact, {artifact}));
   if (const auto next = AskImage(client, name); next && next->url != image.url)
-    Warn(fmt::format("{} now means {}", name, next->url));
+    Warn(fmt::format("{} now refers to {}", name, next->url));
   return {};
 }
 
@@ -212,9 +215,10 @@ Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
                                 origin.empty() ? "" : origin + ", ", AgeInWords(blob.fetched_at)));
   }
   if (older.empty()) return {};
-  return Confirm(fmt::format("{} can then also read the older versions of {}: {}.",
-                             client.name_space() == "system" ? "All namespaces" : "The children",
-                             image.name, fmt::join(older, ", ")));
+  return Confirm(
+      fmt::format("{} will also be able to read the older versions of {}: {}.",
+                  client.name_space() == "system" ? "All namespaces" : "Child namespaces",
+                  image.name, fmt::join(older, ", ")));
 }
 
 Result<Outcome> ShareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
@@ -240,7 +244,8 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
     if (other.shared && std::ranges::any_of(other.blobs, is_same))
       others.push_back(other.source_url);
   }
-  return Fail(Code::kConflict, "{} is still shared, because these have the same file: {}",
+  return Fail(Code::kConflict,
+              "{} is still shared, because these shared artifacts contain the same file: {}",
               image.name, fmt::join(others, ", "));
 }
 
@@ -267,32 +272,35 @@ Verb ImageVerb(std::string_view name, const endpoints::Operation& endpoint, std:
 }  // namespace
 
 Noun ImageNoun() {
-  return {"image",
-          "Disk images",
-          &ImageNames,
-          {ImageVerb("list", endpoints::kListImageNames,
-                     "List the images that you can use: short names, your own, and shared ones.",
-                     "list", {}, &ListImages),
-           ImageVerb("show", endpoints::kGetImage, "Show an image, and who uses it.", "show mine",
-                     {kImageName}, &ShowImage),
-           ImageVerb("add", endpoints::kAddImage,
-                     "Give a name to a file or to the file at a URL. A name that exists gets a new "
-                     "version.",
-                     "add mine disk.qcow2",
-                     {{"name", "name of the image"}, {"source", "a file, or a URL"}}, &AddImage),
-           ImageVerb("delete", endpoints::kDeleteArtifact,
-                     "Delete images. Instances keep their disks.", "delete mine",
-                     {{"image", "names, as in sf image list", {}, Type::kMany},
-                      {"-y,--yes", "do not ask if a group needs it", {}, Type::kSwitch}},
-                     &DeleteImages),
-           ImageVerb("share", endpoints::kShareArtifact,
-                     "Let all namespaces use an image of system, or its children one of a parent.",
-                     "share mine", {kImageName, YesFlag()}, &ShareImage),
-           ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.",
-                     "unshare mine", {kImageName}, &UnshareImage),
-           ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",
-                     "download mine disk.qcow2", {kImageName, {"destination", "the file"}},
-                     &DownloadImage)}};
+  return {
+      "image",
+      "Disk images",
+      &ImageNames,
+      {ImageVerb("list", endpoints::kListImageNames,
+                 "List the images that you can use: short names, your own, and shared ones.",
+                 "list", {}, &ListImages),
+       ImageVerb("show", endpoints::kGetImage, "Show an image and what uses it.", "show mine",
+                 {kImageName}, &ShowImage),
+       ImageVerb("add", endpoints::kAddImage,
+                 "Add an image from a file or URL. If the name exists, this adds a new version.",
+                 "add mine disk.qcow2",
+                 {{"name", "name of the image"}, {"source", "a file, or a URL"}}, &AddImage),
+       ImageVerb("delete", endpoints::kDeleteArtifact, "Delete images. Instances keep their disks.",
+                 "delete mine",
+                 {{"image", "names, as in sf image list", {}, Type::kMany},
+                  {"-y,--yes",
+                   "do not ask for confirmation, even if a group uses the image",
+                   {},
+                   Type::kSwitch}},
+                 &DeleteImages),
+       ImageVerb("share", endpoints::kShareArtifact,
+                 "Share a system image with all namespaces, or a parent's image with its children.",
+                 "share mine", {kImageName, YesFlag()}, &ShareImage),
+       ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare mine",
+                 {kImageName}, &UnshareImage),
+       ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",
+                 "download mine disk.qcow2", {kImageName, {"destination", "local file to create"}},
+                 &DownloadImage)}};
 }
 
 }  // namespace sf::cli

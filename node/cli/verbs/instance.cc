@@ -99,7 +99,7 @@ Result<void> CheckIsFiltered(ApiClient& /*client*/, const Arguments& given,
     if ((Has(given, "name") && instance.name != Trimmed(Text(given, "name"))) ||
         (Has(given, "tag") && std::count(tags.begin(), tags.end(), Text(given, "tag")) == 0))
       return Fail(Code::kConflict,
-                  "the node has an older release, which ignores --name and --tag: upgrade it");
+                  "the node runs an older release that ignores --name and --tag; upgrade it");
   }
   return {};
 }
@@ -107,9 +107,9 @@ Result<void> CheckIsFiltered(ApiClient& /*client*/, const Arguments& given,
 Verb ListInstancesVerb() {
   Verb verb =
       MakeVerb("list", endpoints::kListInstances, "List instances.", "list", InstanceTable(),
-               {{"-a,--all", "with deleted ones", &InstanceQuery::all, Type::kSwitch},
-                {"--name", "only those of this name", &InstanceQuery::name},
-                {"--tag", "only those with this entry in the metadata tags", &InstanceQuery::tag},
+               {{"-a,--all", "include deleted instances", &InstanceQuery::all, Type::kSwitch},
+                {"--name", "only instances with this name", &InstanceQuery::name},
+                {"--tag", "only instances with this tag in their metadata", &InstanceQuery::tag},
                 ChildrenFlag()});
   verb.follow = &CheckIsFiltered;
   return verb;
@@ -122,7 +122,7 @@ Verb ShowInstanceVerb() {
 
 Verb UsageVerb() {
   return MakeVerb("usage", endpoints::kListInstanceUsage,
-                  "List what the running instances use, the busiest first.", "usage",
+                  "List the resource usage of running instances, busiest first.", "usage",
                   OnTerminal(&UsageOnTerminal,
                              Table({{"UUID", &PresentUsageView::uuid},
                                     {"NAME", &PresentUsageView::name},
@@ -141,7 +141,7 @@ Verb Power(std::string_view name, const endpoints::Operation& endpoint, std::str
 
 Verb AddInterfaceVerb() {
   Verb verb = MakeVerb("add-interface", endpoints::kAddInterface,
-                       "Add an interface to an instance, also while it runs.",
+                       "Add an interface to an instance, even while it is running.",
                        "add-interface web1 -n back@10.1.0.20",
                        Record({{"UUID", &InterfaceView::uuid},
                                {"Network", &InterfaceView::network_uuid},
@@ -163,11 +163,10 @@ Result<void> WaitUntilOff(ApiClient& client, const Arguments& given,
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
     if (instance.power_state == PowerState::kOff || client.patience().count() == 0) return true;
     if (waited >= client.patience()) {
-      return Fail(
-          Code::kNotReady,
-          "{} is still {} after {} s; to switch it off all the same: sf instance poweroff {}",
-          instance.name, ToString(instance.power_state), client.patience().count(),
-          Text(given, "instance"));
+      return Fail(Code::kNotReady,
+                  "{} is still {} after {} s; to force it off: sf instance poweroff {}",
+                  instance.name, ToString(instance.power_state), client.patience().count(),
+                  Text(given, "instance"));
     }
     progress.Show(instance.name, "stopping");
     return false;
@@ -185,22 +184,22 @@ Verb StopVerb() {
 
 std::vector<Verb> PowerVerbs() {
   Verb reboot = Power("reboot", endpoints::kRebootInstance,
-                      "Reboot an instance; with --hard without asking its operating system.",
-                      "reboot web1 --hard");
+                      "Reboot an instance, or reset it with --hard.", "reboot web1 --hard");
   reboot.adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
     if (Has(given, "hard")) verb.calls = {Call{endpoints::kResetInstance}};
     return {};
   };
   reboot.parameters.push_back(
-      {"--hard", "reset without asking the operating system", {}, Type::kSwitch});
-  reboot.parameters.push_back({"--soft", "ask the operating system (default)", {}, Type::kSwitch});
+      {"--hard", "reset immediately, without a clean shutdown", {}, Type::kSwitch});
+  reboot.parameters.push_back(
+      {"--soft", "ask the operating system to reboot (default)", {}, Type::kSwitch});
   return {
       reboot,
       StopVerb(),
-      Power("poweron", endpoints::kPowerOnInstance, "Switch an instance on.", "poweron web1"),
+      Power("poweron", endpoints::kPowerOnInstance, "Power on an instance.", "poweron web1"),
       Power("poweroff", endpoints::kPowerOffInstance,
-            "Switch an instance off without asking its operating system.", "poweroff web1"),
-      Power("pause", endpoints::kPauseInstance, "Pause an instance: its processors stop.",
+            "Power off an instance immediately, without a clean shutdown.", "poweroff web1"),
+      Power("pause", endpoints::kPauseInstance, "Pause an instance by stopping its virtual CPUs.",
             "pause web1"),
       Power("unpause", endpoints::kUnpauseInstance, "Resume a paused instance.", "unpause web1")};
 }
@@ -235,10 +234,10 @@ Result<Outcome> Defloat(ApiClient& client, const Arguments& given, Style style) 
 
 std::vector<Verb> FloatVerbs() {
   Verb give = MakeVerb("float", endpoints::kFloatInterface,
-                       "Give an instance a floating address, and print the address.", "float web1",
-                       Lines(), {kInstance, OpenPortsFlag()});
+                       "Assign a floating address to an instance, and print the address.",
+                       "float web1", Lines(), {kInstance, OpenPortsFlag()});
   give.run = &Float;
-  Verb take = MakeVerb("defloat", endpoints::kDefloatInterface, "Take the floating address away.",
+  Verb take = MakeVerb("defloat", endpoints::kDefloatInterface, "Release the floating address.",
                        "defloat web1", Nothing(), {kInstance});
   take.run = &Defloat;
   return {give, take};
@@ -249,8 +248,8 @@ Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body
   TRY(AddDefaults(client, given, body));
   if (body["network"].empty()) {
     Hint(
-        fmt::format("{} gets no network, and can be reached by its console only; -n NETWORK gives "
-                    "it one",
+        fmt::format("{} will have no network and be reachable only through its console; add one "
+                    "with -n NETWORK",
                     Text(given, "name")));
   }
   return {};
@@ -278,10 +277,10 @@ Result<void> AwaitCreationAndWarn(ApiClient& client, std::string& answer) {
 
 Verb CreateVerb() {
   Verb verb = MakeVerb(
-      "create", endpoints::kCreateInstance, "Create an instance, and wait until it runs.",
+      "create", endpoints::kCreateInstance, "Create an instance, and wait until it is running.",
       "create web1 debian:13 --memory 2G -n front@10.0.0.20",
       OnTerminal(&NewInstanceOnTerminal, InstanceRecord()), InstanceParameters(), &InstanceRequest);
-  verb.parameters.push_back({"--password", "make a password for the console, and print it once",
+  verb.parameters.push_back({"--password", "generate a console password, and print it once",
                              &NewInstanceRequest::password, Type::kSwitch});
   verb.parameters.push_back(YesFlag());
   verb.prepare = &PrepareCreate;
@@ -326,9 +325,10 @@ Noun InstanceNoun() {
        RestoreVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        RebuildVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        Waiting(&AwaitCreation,
-               MakeVerb("await", endpoints::kGetInstance,
-                        "Wait until an instance runs. Fails as soon as it is in error.",
-                        "--async block await web1", InstanceRecord(), {kInstance})),
+               MakeVerb(
+                   "await", endpoints::kGetInstance,
+                   "Wait until an instance is running. Fails as soon as it enters the error state.",
+                   "--async block await web1", InstanceRecord(), {kInstance})),
        Waiting(&AwaitDeletion,
                MakeVerb("delete", endpoints::kDeleteInstance,
                         "Delete an instance with its disks, and wait until it is gone.",
@@ -342,7 +342,7 @@ Noun InstanceNoun() {
                         "Delete all instances of the namespace with their disks, and wait until "
                         "they are gone.",
                         "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()})),
-       MakeVerb("interfaces", endpoints::kListInstanceInterfaces, "List its NICs.",
+       MakeVerb("interfaces", endpoints::kListInstanceInterfaces, "List the NICs of an instance.",
                 "interfaces web1", Table(InterfaceColumns()), {kInstance}),
        AddInterfaceVerb(),
        MakeVerb("consoledata", endpoints::kGetConsoleLog,

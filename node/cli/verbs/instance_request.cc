@@ -46,7 +46,7 @@ Result<json> ParsePairs(std::string_view flag, const std::string& text) {
   for (std::string part; std::getline(parts, part, ',');) {
     const auto [key, value] = Split(part, '=');
     if (key.empty() || value.is_null()) {
-      return Fail(Code::kInvalid, "{} is a list like key=value,key=value, and not {}", flag, text);
+      return Fail(Code::kInvalid, "invalid {} '{}': expected key=value,key=value", flag, text);
     }
     pairs[key] = value;
   }
@@ -59,17 +59,17 @@ Result<void> MakeNumber(json& pairs, const char* key) {
 }
 
 const Parameter kFloated = {"-f,--floated NETWORK",
-                            "NETWORK or NETWORK@ADDRESS, with a floating address as well",
+                            "NETWORK or NETWORK@ADDRESS; also assigns a floating address",
                             {},
                             Type::kMany};
 const Parameter kNetworkFlag = {
     "-n,--network",
-    "NETWORK or NETWORK@ADDRESS, by name or UUID; the guest lists the NICs of -f first",
+    "NETWORK or NETWORK@ADDRESS, by name or UUID; NICs from -f come first in the guest",
     {},
     Type::kMany};
 const Parameter kNetworkSpec = {"-N,--networkspec SPEC",
                                 "network_uuid=NETWORK,address=A,macaddress=M,model=M,float=true; "
-                                "the guest lists the NICs of -n first",
+                                "NICs from -n come first in the guest",
                                 {},
                                 Type::kMany};
 
@@ -82,7 +82,7 @@ Result<json> Networks(const Arguments& given) {
     json spec = TRY(ParsePairs("--networkspec", text));
     if (spec.contains("float")) {
       const auto floats = ToFlag(spec["float"].get<std::string>());
-      if (!floats) return Fail(Code::kInvalid, "--networkspec: float is true or false");
+      if (!floats) return Fail(Code::kInvalid, "--networkspec: float must be true or false");
       spec["float"] = *floats;
     }
     networks.push_back(std::move(spec));
@@ -99,7 +99,8 @@ Result<json> Disks(const Arguments& given) {
     disk["size"] = TRY(Size("size", disk["size"].get<std::string>(), kGigabyte));
   }
   if (disks.empty())
-    return Fail(Code::kInvalid, "an instance has a disk: give an image, --disk or --diskspec");
+    return Fail(Code::kInvalid,
+                "an instance requires a disk: specify an image, --disk or --diskspec");
   return disks;
 }
 
@@ -115,7 +116,7 @@ Result<json> KeyText(const Arguments& given) {
   if (!Has(given, "sshkey")) return json();
   const std::string text = ToUtf8(TRY(ReadFile(Text(given, "sshkey"))));
   if (Trimmed(text).empty())
-    return Fail(Code::kInvalid, "{} is empty, and so has no SSH key", Text(given, "sshkey"));
+    return Fail(Code::kInvalid, "SSH key file {} is empty", Text(given, "sshkey"));
   return json(text);
 }
 
@@ -138,7 +139,8 @@ Result<json> Metadata(const Arguments& given) {
   json metadata = json::object();
   for (const std::string& text : All(given, "metadata")) {
     const auto [key, value] = Split(text, '=');
-    if (value.is_null()) return Fail(Code::kInvalid, "--metadata is key=value, and not {}", text);
+    if (value.is_null())
+      return Fail(Code::kInvalid, "invalid --metadata '{}': expected key=value", text);
     metadata[key] = TRY(MetadataValue(key, value.get<std::string>()));
   }
   return metadata;
@@ -149,14 +151,16 @@ Result<Arguments> WithFlagsOnly(Arguments given) {
   const auto words = All(given, "image");
   const std::string image = words.empty() ? "" : words.front();
   if (words.size() > 2)
-    return Fail(Code::kInvalid, "'{}' is not known here (see --help)", words[2]);
+    return Fail(Code::kInvalid, "unexpected argument '{}' (see --help)", words[2]);
   if (words.size() == 2) {
     if (Has(given, "cpus") || Has(given, "memory"))
-      return Fail(Code::kInvalid, "give CPUs and memory either as words or as flags");
+      return Fail(Code::kInvalid,
+                  "specify CPUs and memory either as arguments or as options, not both");
     given.insert({{"cpus", {image}}, {"memory", {words[1]}}});
     given.erase("image");
   } else if (WholeNumber("", image)) {
-    return Fail(Code::kInvalid, "{} is no image; after the number of CPUs, memory is required",
+    return Fail(Code::kInvalid,
+                "invalid image '{}'; if it is the number of CPUs, specify the memory after it",
                 image);
   } else if (!image.empty()) {
     auto& disks = given["disk"];
@@ -181,8 +185,8 @@ void HintAtSecondDisk(const Arguments& given, const json& disks) {
   if (All(given, "image").size() != 1 || All(given, "disk").size() != 1 || disks.size() < 2) return;
   if (!disks[0].value("size", json()).is_null() || !TextAt(disks[1], "base").empty()) return;
   Hint(
-      fmt::format("--disk {0} adds a second, blank disk; for one disk of that size, write --disk "
-                  "{0}@{1} in place of both",
+      fmt::format("--disk {0} adds a second, blank disk; for one disk of that size, use --disk "
+                  "{0}@{1} instead of both",
                   Text(given, "disk"), WithoutQueries(Text(given, "image"))));
 }
 
@@ -207,64 +211,64 @@ Result<json> DiskOfWord(const std::string& text) {
   const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
   const bool is_name = base.is_null() && !LooksLikeSize(text);
   if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
-  disk["size"] = TRY(Size("the size of a disk", size, kGigabyte));
+  disk["size"] = TRY(Size("disk size", size, kGigabyte));
   disk["base"] = base;
   return disk;
 }
 
 std::vector<Parameter> InstanceParameters() {
-  return {
-      {"name", "letters, digits and hyphens; the guest's host name, too", &InstanceCreate::name},
-      {"[image | cpus memory]",
-       "a name of sf image list, a URL, or a file such as ./disk.qcow2. The instance gets 8 GB of "
-       "free disk, your SSH key and the network 'default'. The long form, such as 2 4G, names CPUs "
-       "and memory, and has none of these defaults",
-       {},
-       Type::kMany},
-      {"--cpus COUNT", "virtual CPUs (default 1)"},
-      {"--memory SIZE", "in MB, or with a unit: 2G (default 1G)"},
-      {"-d,--disk",
-       "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name of sf image list, "
-       "a URL, or a file",
-       {},
-       Type::kMany},
-      {"-D,--diskspec SPEC",
-       "size=GB,base=URL,bus=BUS,type=disk|cdrom; the guest lists the disks of -d first",
-       {},
-       Type::kMany},
-      kFloated,
-      kNetworkFlag,
-      kNetworkSpec,
-      {"-i,--sshkey FILE", "file with an SSH public key that may log in"},
-      {"-I,--sshkeydata KEY", "the SSH public key itself"},
-      {"-u,--userdata FILE", "file with user data: a script or a cloud-config"},
-      {"-U,--encodeduserdata BASE64", "user data in base64"},
-      {"-p,--placement NODE", "the node to run on", &InstanceCreate::placed_on},
-      {"-V,--videospec SPEC", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
-      {"-m,--metadata KEY=VALUE", "an entry of the metadata", {}, Type::kMany},
-      {"-s,--side-channel",
-       "name of a virtio-serial port (default: sf-agent; '' for none)",
-       {},
-       Type::kMany},
-      {"--agent", "start the agent of the config drive (the default)", {}, Type::kSwitch},
-      {"--no-agent", "do not start that agent", {}, Type::kSwitch},
-      {"--device",
-       "a PCI device of sf node devices, as vendor and product: 10de:2684; with sf group set, none "
-       "removes it",
-       &InstanceCreate::devices, Type::kMany},
-      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
-       &InstanceCreate::windows, Type::kSwitch},
-      {"--hyperv", "give it Hyper-V's enlightenments, for Windows", &InstanceCreate::hyperv,
-       Type::kSwitch},
-      {"--configdrive TYPE", "openstack-disk or none"},
-      {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
-      {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
-      {"--nvram-template", "label or blob with the UEFI variables",
-       &InstanceCreate::nvram_template},
-      {"--delete-after DURATION", "delete it after this time: 90m, 8h, 2d",
-       &InstanceCreate::delete_after_s, Type::kSeconds},
-      {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
-      NamespaceFlag()};
+  return {{"name", "letters, digits and hyphens; also used as the guest's host name",
+           &InstanceCreate::name},
+          {"[image | cpus memory]",
+           "a name from sf image list, a URL, or a file such as ./disk.qcow2. The instance gets 8 "
+           "GB of free disk, your SSH key and the network 'default'. The long form, such as 2 4G, "
+           "specifies CPUs and memory, and applies none of these defaults",
+           {},
+           Type::kMany},
+          {"--cpus COUNT", "virtual CPUs (default 1)"},
+          {"--memory SIZE", "in MB, or with a unit: 2G (default 1G)"},
+          {"-d,--disk",
+           "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name from sf image "
+           "list, a URL, or a file",
+           {},
+           Type::kMany},
+          {"-D,--diskspec SPEC",
+           "size=GB,base=URL,bus=BUS,type=disk|cdrom; disks from -d come first in the guest",
+           {},
+           Type::kMany},
+          kFloated,
+          kNetworkFlag,
+          kNetworkSpec,
+          {"-i,--sshkey FILE", "SSH public key file to authorize for login"},
+          {"-I,--sshkeydata KEY", "the SSH public key itself"},
+          {"-u,--userdata FILE", "file with user data: a script or a cloud-config"},
+          {"-U,--encodeduserdata BASE64", "user data in base64"},
+          {"-p,--placement NODE", "the node to run on", &InstanceCreate::placed_on},
+          {"-V,--videospec SPEC", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
+          {"-m,--metadata KEY=VALUE", "metadata entry", {}, Type::kMany},
+          {"-s,--side-channel",
+           "name of a virtio-serial port (default: sf-agent; '' for none)",
+           {},
+           Type::kMany},
+          {"--agent", "start the agent from the config drive (default)", {}, Type::kSwitch},
+          {"--no-agent", "do not start the agent", {}, Type::kSwitch},
+          {"--device",
+           "a PCI device from sf node devices, as VENDOR:PRODUCT, like 10de:2684; with sf group "
+           "set, none removes it",
+           &InstanceCreate::devices, Type::kMany},
+          {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
+           &InstanceCreate::windows, Type::kSwitch},
+          {"--hyperv", "enable Hyper-V enlightenments, for Windows", &InstanceCreate::hyperv,
+           Type::kSwitch},
+          {"--configdrive TYPE", "openstack-disk or none"},
+          {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
+          {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
+          {"--nvram-template", "label or blob with the UEFI variables",
+           &InstanceCreate::nvram_template},
+          {"--delete-after DURATION", "delete it after this time: 90m, 8h, 2d",
+           &InstanceCreate::delete_after_s, Type::kSeconds},
+          {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
+          NamespaceFlag()};
 }
 
 Result<json> InstanceRequest(const Arguments& typed) {
@@ -312,11 +316,11 @@ Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
     return other.name == name && other.name_space == client.name_space();
   };
   if (!others || std::ranges::none_of(*others, is_twin)) return {};
-  Hint(fmt::format(
-      "there is an instance called {0} already; sf instance rebuild {0} would replace it",
-      ReferenceTo(client.name_space(), name)));
+  Hint(fmt::format("an instance named {0} already exists; to replace it: sf instance rebuild {0}",
+                   ReferenceTo(client.name_space(), name)));
   if (!MayAsk(given) || TerminalColumns() == 0) return {};
-  return Confirm("This makes a second one, and you must then name both by UUID.");
+  return Confirm(
+      "This creates a second instance with that name; you must then refer to both by UUID.");
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
@@ -355,7 +359,7 @@ std::vector<Parameter> InterfaceParameters() { return {kFloated, kNetworkFlag, k
 Result<json> InterfaceRequest(const Arguments& given) {
   json networks = TRY(Networks(given));
   if (networks.size() != 1) {
-    return Fail(Code::kInvalid, "give the network with -f, -n or -N");
+    return Fail(Code::kInvalid, "specify exactly one network with -f, -n or -N");
   }
   return json{{"network", std::move(networks[0])}};
 }

@@ -38,7 +38,7 @@ Result<void> AwaitState(ApiClient& client, InstanceState wanted, std::string& an
   if (const std::string& own = client.settings().name_space;
       own == "system" || own == instance.name_space)
     return done;
-  Warn(fmt::format("{} is being made in {}; only that namespace sees when it is ready",
+  Warn(fmt::format("{} is being created in {}; only that namespace can see when it is ready",
                    instance.name, instance.name_space));
   return {};
 }

@@ -71,10 +71,11 @@ Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style s
 }  // namespace
 
 Verb InventoryCommand() {
-  Verb verb = MakeVerb("inventory", endpoints::kListInstances,
-                       "Print an inventory for Ansible, with a group for each group and tag. It "
-                       "reaches the instances through the API, and has their users and host keys.",
-                       "inventory > hosts.yaml", Nothing());
+  Verb verb =
+      MakeVerb("inventory", endpoints::kListInstances,
+               "Print an inventory for Ansible, with a group for each group and tag. It reaches "
+               "the instances through the API, and includes their users and host keys.",
+               "inventory > hosts.yaml", Nothing());
   verb.run = &Inventory;
   return verb;
 }

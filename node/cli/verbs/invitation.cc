@@ -42,7 +42,7 @@ Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name
     if (made) answer = JsonText(ToApi(*made));
   }
   if (made || made.error().code != Code::kNotFound || request.parent) return made;
-  return Fail(Code::kUnauthorized, "only the namespace system may do this");
+  return Fail(Code::kUnauthorized, "only the system namespace may do this");
 }
 
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
@@ -85,9 +85,10 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   }
   if (Has(given, "link")) return Outcome{link};
   if (style.columns == 0) return Outcome{line};
-  return Outcome{fmt::format(
-      "Send these to {} as you would send a password.\n\nIn a browser:\n  {}\nIn a terminal:\n  {}",
-      name, link, line)};
+  return Outcome{
+      fmt::format("Send these to {} securely, as you would a password.\n\nIn a browser:\n  {}\nIn "
+                  "a terminal:\n  {}",
+                  name, link, line)};
 }
 
 }  // namespace
@@ -95,15 +96,15 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
 Verb InviteVerb() {
   Verb verb = MakeVerb(
       "invite", endpoints::kInvite,
-      "Make a key, and the namespace if needed. Print how its owner logs in: on a "
-      "terminal a link and a command, in a pipe only the command. A quota needs a new namespace.",
+      "Create a key, and the namespace if needed. Print a login link and command (only the command "
+      "when piped). A quota can be set only for a new namespace.",
       "invite ann", Lines(),
       WithQuotaFlags(
           {{"namespace", "its name"},
            {"--link", "print only the link to the web page", {}, Type::kSwitch},
-           {"--keyname NAME", "name of the key (default: invited- and some digits)"},
+           {"--keyname NAME", "name of the key (default: invited- followed by digits)"},
            {"--read-only", "the key may read everything, but change nothing", {}, Type::kSwitch},
-           {"--expires DURATION", "end it after this time: 12h, 30d"},
+           {"--expires DURATION", "expire the key after this time: 12h, 30d"},
            {"--parent NAMESPACE", kParentHelp}}));
   verb.run = &Invite;
   return verb;

@@ -7,7 +7,7 @@ namespace sf::cli {
 
 /// `sf namespace invite`: makes a key, and prints how its owner logs in.
 inline constexpr std::string_view kParentHelp =
-    "make a new namespace the child of this one (default: your own, except for system)";
+    "parent of the new namespace (default: your own, except for system)";
 
 Verb InviteVerb();
 

@@ -33,14 +33,14 @@ Result<Outcome> ListKeys(ApiClient& client, const Arguments& given, Style style)
 
 /// `name_field`: empty if the path has the name.
 std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
-  return {
-      {"namespace", "its name"},
-      {"keyname", "name of the key", name_field},
-      {"key", "the key itself; -: read it from standard input", &KeyRequest::key, Type::kSecret},
-      {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
-       Type::kSwitch},
-      {"--expires DURATION", "end it after this time: 12h, 30d", &KeyRequest::expires_in,
-       Type::kSeconds}};
+  return {{"namespace", "its name"},
+          {"keyname", "name of the key", name_field},
+          {"key", "the key itself, or - to read it from standard input", &KeyRequest::key,
+           Type::kSecret},
+          {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
+           Type::kSwitch},
+          {"--expires DURATION", "expire the key after this time: 12h, 30d",
+           &KeyRequest::expires_in, Type::kSeconds}};
 }
 
 /// On a terminal, asks before the last key is deleted.
@@ -49,7 +49,7 @@ Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*b
   const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
   if (keys != All(given, "keyname")) return {};
   return Confirm(fmt::format(
-      "This is the last key of {}. Nobody can log in there until an administrator makes a new one.",
+      "This is the last key of {}. Nobody can log in to it until an administrator adds a new key.",
       Text(given, "namespace")));
 }
 
@@ -59,13 +59,13 @@ Result<void> WarnOfGrants(ApiClient& /*client*/, const Arguments& given,
   const auto grants = TRY(ParseAnswer<KeyGrantsView>(answer));
   for (const KeyView& key : grants.keys) {
     Warn(
-        fmt::format("key {0} of {1} goes back to {2}, and stays; to delete it: sf namespace "
-                    "delete-key {1} {0}",
+        fmt::format("key {0} of {1} originates from key {2} and is still valid; to delete it: sf "
+                    "namespace delete-key {1} {0}",
                     key.name, key.name_space, deleted));
   }
   for (const GrantedTrustView& trust : grants.trusts) {
     Warn(
-        fmt::format("the trust of {0} in {1} goes back to {2}, and stays; to remove it: sf "
+        fmt::format("{0} still trusts {1}, a trust that originates from key {2}; to remove it: sf "
                     "namespace remove-trust {0} {1}",
                     trust.name_space, trust.trusted, deleted));
   }
@@ -80,14 +80,14 @@ Result<void> WarnOfGrants(ApiClient& /*client*/, const Arguments& given,
 
 Verb ListKeysVerb() {
   Verb verb = MakeVerb("keys", endpoints::kListKeyHistory,
-                       "List keys with their rights, who set them, and their last use.",
+                       "List keys with their permissions, who set them, and their last use.",
                        "keys team1", KeyTable(), {{"[namespace]", "its name (default: your own)"}});
   verb.run = &ListKeys;
   return verb;
 }
 
 Verb AddKeyVerb() {
-  return MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the one of that name.",
+  return MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the key with that name.",
                   "add-key team1 deploy -", Nothing(), KeyParameters(&NamedKeyRequest::key_name));
 }
 
@@ -98,10 +98,11 @@ Verb UpdateKeyVerb() {
 }
 
 Verb DeleteKeyVerb() {
-  Verb verb = MakeVerb("delete-key", endpoints::kDeleteKey,
-                       "Delete a key, and name the keys and trusts that it has set. Those stay.",
-                       "delete-key team1 deploy", Nothing(),
-                       {{"namespace", "its name"}, {"keyname", "name of the key"}});
+  Verb verb =
+      MakeVerb("delete-key", endpoints::kDeleteKey,
+               "Delete a key, and list the keys and trusts created with it. Those are kept.",
+               "delete-key team1 deploy", Nothing(),
+               {{"namespace", "its name"}, {"keyname", "name of the key"}});
   verb.prepare = &ConfirmLastKey;
   verb.follow = &WarnOfGrants;
   return verb;

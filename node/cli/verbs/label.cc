@@ -66,10 +66,10 @@ Noun LabelNoun() {
           "Names of blobs, for disks",
           nullptr,
           {ListVerb(), SetVerb(),
-           MakeVerb("show", endpoints::kGetLabel, "Show the blob that has a label.", "show golden",
-                    LabelRecord(), {kLabel}),
+           MakeVerb("show", endpoints::kGetLabel, "Show the blob that a label points to.",
+                    "show golden", LabelRecord(), {kLabel}),
            MakeVerb("delete", endpoints::kDeleteLabel,
-                    "Delete a label. The blob is kept if it is used otherwise.", "delete golden",
+                    "Delete a label. The blob is kept if anything else uses it.", "delete golden",
                     Nothing(), {kLabel})}};
 }
 

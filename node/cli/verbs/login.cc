@@ -53,8 +53,10 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
                           .trust = {fmt::format("{}", fmt::join(shown, "\n"))}}))
           .body;
   if (FingerprintOf(text) == Lowered(fingerprint)) return text;
-  return Fail(Code::kUnauthorized,
-              "{} has another authority than the fingerprint names; your key was not sent", url);
+  return Fail(
+      Code::kUnauthorized,
+      "the certificate authority (CA) of {} does not match the fingerprint; your key was not sent",
+      url);
 }
 
 void WarnOfOverrides(const json& login, const Environment& environment) {
@@ -65,7 +67,8 @@ void WarnOfOverrides(const json& login, const Environment& environment) {
   for (const auto& [variable, field] : kVariables) {
     const auto set = environment.find(variable);
     if (set != environment.end() && !set->second.empty() && set->second != TextAt(login, field))
-      Warn(fmt::format("{0} is set, and wins over this login; to end that: unset {0}", variable));
+      Warn(fmt::format("{0} is set and overrides this login; to use the login: unset {0}",
+                       variable));
   }
 }
 
@@ -105,17 +108,17 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   if (chosen.name_space.empty() && !environment.contains("SHAKENFIST_NAMESPACE"))
     chosen.name_space = "system";
   if (!fingerprint.empty()) {
-    Result<std::string> authorities = Fail(Code::kInvalid, "no URL was given");
+    Result<std::string> authorities = Fail(Code::kInvalid, "no URL specified");
     for (const std::string& url : SplitUrls(chosen.url)) {
       if (!url.starts_with("https:"))
-        return Fail(Code::kInvalid, "--fingerprint needs URLs with https://");
+        return Fail(Code::kInvalid, "--fingerprint requires https:// URLs");
       if (!authorities) authorities = FetchAuthorities(url, fingerprint);
     }
     const std::string text = TRY(std::move(authorities));
     chosen.cacert = TRY(TRY(LoginFile::Open(environment)).SaveAuthorities(text));
   }
   if (chosen.key.empty()) chosen.key = WithoutLineEnd(ReadHiddenLine("Key: "));
-  if (chosen.key.empty()) return Fail(Code::kInvalid, "no key was given");
+  if (chosen.key.empty()) return Fail(Code::kInvalid, "no key specified");
   const Settings settings = TRY(ReadSettings(chosen, environment, {}));
   ApiClient client(settings);
   TRY(client.Call(endpoints::kGetNamespace, {settings.name_space}));
@@ -154,9 +157,9 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
   if (const auto key = environment.find("SHAKENFIST_KEY");
       key != environment.end() && !key->second.empty())
     Warn("SHAKENFIST_KEY is set, and still logs you in");
-  return fmt::format("Logged out of {}; its key stays valid until it is deleted\n{}",
-                     LoginFile::NameOf(login),
-                     file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());
+  return fmt::format(
+      "Logged out of {}; its key stays valid until it is deleted\n{}", LoginFile::NameOf(login),
+      file.List().empty() ? "" : "Switch to another login with sf use:\n" + file.List());
 }
 
 }  // namespace sf::cli

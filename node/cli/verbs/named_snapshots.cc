@@ -56,11 +56,14 @@ Result<void> RequestInTurn(ApiClient& client, const Arguments& given, const std:
 Result<void> TakeInSeries(ApiClient& client, const Arguments& given, const std::string& series,
                           std::string& answer) {
   const std::int64_t keep = TRY(WholeNumber("--keep", Text(given, "keep")));
-  if (keep < 1) return Fail(Code::kInvalid, "--keep is at least 1, for the new snapshot");
+  if (keep < 1)
+    return Fail(Code::kInvalid, "--keep must be at least 1, because it counts the new snapshot");
   if (series.size() > kMaxSeriesName)
-    return Fail(Code::kInvalid, "with --keep, a name has at most {} characters", kMaxSeriesName);
+    return Fail(Code::kInvalid, "with --keep, the name must be at most {} characters long",
+                kMaxSeriesName);
   if (client.patience().count() == 0)
-    return Fail(Code::kInvalid, "--keep needs the finished snapshot: do not use --async continue");
+    return Fail(Code::kInvalid,
+                "--keep must wait for the snapshot and cannot be used with --async continue");
   TRY(RequestInTurn(client, given, series, answer));
   TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, answer));
   const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));

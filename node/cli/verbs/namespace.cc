@@ -57,16 +57,16 @@ Result<json> LimitsOf(const Arguments& given) {
   json limits = TRY(AmountsOf(given));
   if (!limits.empty()) return limits;
   return Fail(Code::kInvalid,
-              "give at least one limit, like --cpus 16, or --cpus none to remove it");
+              "specify at least one limit, like --cpus 16, or --cpus none to remove it");
 }
 
 Verb LimitVerb() {
   std::vector<Parameter> parameters = WithQuotaFlags({kNamespace});
   parameters.push_back(
-      {"--devices COUNT", "how many PCI devices; without this limit, it gets none"});
+      {"--devices COUNT", "number of PCI devices; none are allowed unless this is set"});
   return MakeVerb("limit", endpoints::kSetLimits,
-                  "Set the quota of a namespace; for administrators and its parent. A lower quota "
-                  "deletes nothing.",
+                  "Set the quota of a namespace; for administrators and its parent. Lowering a "
+                  "quota does not delete anything.",
                   "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
                   std::move(parameters), &LimitsOf);
 }
@@ -76,14 +76,14 @@ Verb DelegateVerb() {
   parameters.push_back({"--namespaces COUNT", "number of children"});
   return MakeVerb(
       "delegate", endpoints::kSetBudget,
-      "Let a namespace have children, whose quotas together fit this budget; for administrators.",
+      "Let a namespace create children whose combined quotas fit this budget; for administrators.",
       "delegate net101 --cpus 60 --memory 120G --disk 1000G --namespaces 40", NamespaceRecord(),
       std::move(parameters), &LimitsOf);
 }
 
 Verb NamespaceReachVerb() {
   return MakeVerb("reach", endpoints::kSetNamespaceReach,
-                  "Limit what all its networks may reach outside; for administrators.",
+                  "Restrict outbound traffic from all networks of a namespace; for administrators.",
                   "reach team1 debian.org,pypi.org", NamespaceRecord(),
                   {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
 }
@@ -91,11 +91,11 @@ Verb NamespaceReachVerb() {
 Verb PublicPortsVerb() {
   return MakeVerb(
       "public-ports", endpoints::kSetNamespacePublicPorts,
-      "Set the ports that it may publish with --public; for administrators. A smaller "
-      "list closes no port.",
+      "Set the ports that a namespace may publish with --public; for administrators. Ports that "
+      "are already published stay open.",
       "public-ports team1 80,443,20000-20099", NamespaceRecord(),
       {kNamespace,
-       {"ports", "ports and ranges, with commas, or none", &PublicPortsRequest::ports}});
+       {"ports", "comma-separated ports and ranges, or none", &PublicPortsRequest::ports}});
 }
 
 /// Without --with-content, the cluster refuses to delete a namespace with instances that have not
@@ -172,7 +172,8 @@ Verb DeleteNamespaceVerb() {
        YesFlag()});
   verb.prepare = &PrepareDeletion;
   verb.adapt = [](Verb& chosen, const Arguments& given) -> Result<void> {
-    if (!Has(given, "with-content")) return CheckLacks(given, {"children"}, "needs --with-content");
+    if (!Has(given, "with-content"))
+      return CheckLacks(given, {"children"}, "requires --with-content");
     chosen.calls = {Call{endpoints::kCleanNamespace}};
     chosen.run = &DeleteWithContent;
     return {};
@@ -244,7 +245,7 @@ Noun NamespaceNoun() {
            "Let another namespace manage this one, with its artifacts, and create instances in it.",
            "add-trust team1 ops", NamespaceRecord(),
            {kNamespace, {"other", "the namespace to trust", &TrustRequest::external_namespace}}),
-       MakeVerb("remove-trust", endpoints::kDeleteTrust, "Remove the trust in another namespace.",
+       MakeVerb("remove-trust", endpoints::kDeleteTrust, "Stop trusting another namespace.",
                 "remove-trust team1 ops", NamespaceRecord(),
                 {kNamespace, {"other", "the namespace that is trusted"}}),
        MakeVerb("get-metadata", endpoints::kNamespaceMetadata.get, "Print the metadata as JSON.",

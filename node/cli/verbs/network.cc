@@ -44,7 +44,7 @@ View NetworkRecord() {
 Result<json> NetworkRequest(const Arguments& given) {
   const bool is_mesh = !Has(given, "bridge");
   if (!is_mesh && Text(given, "bridge").empty())
-    return Fail(Code::kInvalid, "--bridge is empty: name a bridge, like br0");
+    return Fail(Code::kInvalid, "--bridge is empty: specify a bridge, like br0");
   json body = {{"provide_dhcp", is_mesh ? !Has(given, "no-dhcp") : Has(given, "dhcp")},
                {"provide_nat", is_mesh ? !Has(given, "no-nat") : Has(given, "nat")}};
   if (!Has(given, "netblock")) body["netblock"] = "auto";
@@ -56,19 +56,20 @@ Result<void> CheckIsObeyed(ApiClient& client, const Arguments& given, const std:
   const auto made = TRY(ParseAnswer<NetworkView>(answer));
   if (Has(given, "bridge") && !made.bridge) {
     const bool is_deleted = client.Call(endpoints::kDeleteNetwork, {made.uuid}).has_value();
-    return Fail(Code::kConflict,
-                "this node has an older release without --bridge, and has made a mesh instead{}",
-                is_deleted ? ", which is deleted again: upgrade all nodes" : ": delete it");
+    return Fail(
+        Code::kConflict,
+        "this node runs an older release without --bridge, and created a mesh network instead{}",
+        is_deleted ? ", which has been deleted: upgrade all nodes" : ": delete it");
   }
   if (Has(given, "ipv6") && !made.ipv6)
     return Fail(
         Code::kConflict,
-        "this node has an older release, and has made the network without --ipv6: delete it");
+        "this node runs an older release, and created the network without --ipv6: delete it");
   if (json::parse(answer).contains(KeyOf(&NetworkView::any_address)) ||
       !(Has(given, "reach") || Has(given, "any-address")))
     return {};
   return Fail(Code::kConflict,
-              "this node has an older release, and has made the network without --reach and "
+              "this node runs an older release, and created the network without --reach and "
               "--any-address: delete it");
 }
 
@@ -80,8 +81,8 @@ Result<void> TellWaiting(ApiClient&, const Arguments& given, const std::string& 
       network.waits_for ? fmt::to_string(fmt::join(*network.waits_for, ", ")) : "";
   const std::string& name = Text(given, "network");
   fmt::print(stderr, "{}\n",
-             Printable(fmt::format("network {} waits for {}, and is deleted with the last of its "
-                                   "instances; to keep it: sf network undelete {}",
+             Printable(fmt::format("network {} is still used by {}, and will be deleted when its "
+                                   "last instance is; to keep it: sf network undelete {}",
                                    name, users.empty() ? "its instances" : users, name)));
   return {};
 }
@@ -89,7 +90,7 @@ Result<void> TellWaiting(ApiClient&, const Arguments& given, const std::string& 
 Verb DeleteVerb() {
   Verb verb =
       MakeVerb("delete", endpoints::kDeleteNetwork,
-               "Delete a network. If it is in use, it is deleted with the last of its instances.",
+               "Delete a network. If it is in use, it is deleted when its last instance is.",
                "delete front", Nothing(), {kNetwork, NamespaceFlag()});
   verb.follow = &TellWaiting;
   return verb;
@@ -98,11 +99,13 @@ Verb DeleteVerb() {
 /// Finds errors for which the API answers "too early", so that sf would wait in vain.
 Result<void> CheckDns(ApiClient& client, const Arguments& given, json&) {
   if (!IsHostName(Text(given, "name"))) {
-    return Fail(Code::kInvalid, "{:.60} is not a host name like db or db.internal",
+    return Fail(Code::kInvalid,
+                "invalid host name '{:.60}': expected a name like db or db.internal",
                 Text(given, "name"));
   }
   if (TRY(client.Call(endpoints::kGetNetwork, {Text(given, "network")})).provide_dns) return {};
-  return Fail(Code::kConflict, "network {} has no DNS; make one with: sf network create --dns",
+  return Fail(Code::kConflict,
+              "network {} does not provide DNS; to create one that does: sf network create --dns",
               Text(given, "network"));
 }
 
@@ -119,7 +122,7 @@ std::vector<Verb> DnsVerbs() {
                          {kNetwork, {"name", "name of the record", &DnsNameRequest::name}});
   set.prepare = remove.prepare = &CheckDns;
   return {MakeVerb("dns", endpoints::kListDnsRecords,
-                   "List the DNS records. The names of instances are not among them.", "dns front",
+                   "List the DNS records. Instance names are not included.", "dns front",
                    Table({{"NAME", &DnsEntry::name}, {"ADDRESS", &DnsEntry::value}}), {kNetwork}),
           std::move(set), std::move(remove)};
 }
@@ -130,9 +133,9 @@ std::vector<Parameter> NetworkParameters() {
       {"[netblock]", "like 10.0.0.0/24; its first address is the router's (default: a free /24)",
        &NetworkCreate::netblock},
       {"--dhcp", "provide DHCP (default)", {}, Type::kSwitch},
-      {"--no-dhcp", "provide no DHCP", {}, Type::kSwitch},
+      {"--no-dhcp", "disable DHCP", {}, Type::kSwitch},
       {"--nat", "let instances reach the outside with NAT (default)", {}, Type::kSwitch},
-      {"--no-nat", "provide no NAT", {}, Type::kSwitch},
+      {"--no-nat", "disable NAT", {}, Type::kSwitch},
       {"--dns", "provide DNS with the names of the instances", {}, Type::kSwitch},
       {"--ipv6", "give instances a private IPv6 address, too", &NetworkCreate::ipv6, Type::kSwitch},
       {"--reach LIST", kReachHelp, &NetworkCreate::reach, Type::kReach},
@@ -141,10 +144,10 @@ std::vector<Parameter> NetworkParameters() {
        "or Kubernetes; with --bridge, they may use addresses from the LAN's DHCP server",
        &NetworkCreate::any_address, Type::kSwitch},
       {"--bridge",
-       "put guests on the LAN of this bridge, which you made on the nodes (administrators only)",
+       "put guests on the LAN of this bridge, which must already exist on the nodes "
+       "(administrators only)",
        &NetworkCreate::bridge},
-      {"--range",
-       "with --bridge: addresses that no other host gets, like 192.168.1.200-192.168.1.239",
+      {"--range", "with --bridge: addresses reserved for guests, like 192.168.1.200-192.168.1.239",
        &NetworkCreate::range},
       {"--router ADDRESS",
        "with --bridge: the LAN's router (default: the netblock's first address)",
@@ -156,10 +159,11 @@ std::vector<Parameter> NetworkParameters() {
 }
 
 Verb ReachVerb() {
-  return MakeVerb("reach", endpoints::kSetNetworkReach,
-                  "Change what its guests may reach outside. sf events shows refused names.",
-                  "reach ci github.com,pypi.org,192.0.2.0/24", NetworkRecord(),
-                  {kNetwork, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
+  return MakeVerb(
+      "reach", endpoints::kSetNetworkReach,
+      "Set which external hosts the network's guests may reach. sf events shows refused names.",
+      "reach ci github.com,pypi.org,192.0.2.0/24", NetworkRecord(),
+      {kNetwork, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
 }
 
 }  // namespace
@@ -169,21 +173,21 @@ Noun NetworkNoun() {
       "network",
       "Virtual networks",
       &ListNames<endpoints::kListNetworks, &NetworkView::name>,
-      {MakeVerb(
-           "list", endpoints::kListNetworks, "List networks.", "list",
-           OnTerminal(&NetworksOnTerminal, Table({{"UUID", &NetworkView::uuid},
-                                                  {"NAME", &NetworkView::name},
-                                                  {"NAMESPACE", &NetworkView::name_space},
-                                                  {"NETBLOCK", &NetworkView::netblock},
-                                                  {"STATE", &NetworkView::state}})),
-           {{"-a,--all", "with deleted ones", &ListQuery::all, Type::kSwitch}, ChildrenFlag()}),
+      {MakeVerb("list", endpoints::kListNetworks, "List networks.", "list",
+                OnTerminal(&NetworksOnTerminal, Table({{"UUID", &NetworkView::uuid},
+                                                       {"NAME", &NetworkView::name},
+                                                       {"NAMESPACE", &NetworkView::name_space},
+                                                       {"NETBLOCK", &NetworkView::netblock},
+                                                       {"STATE", &NetworkView::state}})),
+                {{"-a,--all", "include deleted networks", &ListQuery::all, Type::kSwitch},
+                 ChildrenFlag()}),
        MakeVerb("show", endpoints::kGetNetwork, "Show a network.", "show front", NetworkRecord(),
                 {kNetwork}),
        MakeVerb("create", endpoints::kCreateNetwork, "Create a network.",
                 "create front 10.0.0.0/24", NetworkRecord(), NetworkParameters(), &NetworkRequest),
        DeleteVerb(), ReachVerb(),
        MakeVerb("undelete", endpoints::kUndeleteNetwork,
-                "Keep a network that is waiting to be deleted.", "undelete front", Nothing(),
+                "Cancel the pending deletion of a network.", "undelete front", Nothing(),
                 {kNetwork}),
        MakeVerb("delete-all", endpoints::kDeleteAllNetworks,
                 "Delete all networks of the namespace.", "delete-all --confirm", Lines(),

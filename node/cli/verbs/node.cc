@@ -19,8 +19,8 @@ const Parameter kNode = {"node", "its name"};
 Result<double> Threshold(const Arguments& given) {
   if (!Has(given, "threshold")) return kHog;
   if (const auto value = ToNumber<double>(Text(given, "threshold"))) return *value;
-  return Fail(Code::kInvalid, "threshold is a fraction of a CPU, like {}, and not {}", kHog,
-              Text(given, "threshold"));
+  return Fail(Code::kInvalid, "invalid threshold '{1}': expected a fraction of a CPU, like {0}",
+              kHog, Text(given, "threshold"));
 }
 
 /// Fails with the names of the processes if there are any, so that a script notices them.
@@ -35,7 +35,7 @@ Result<void> FindHogs(ApiClient& client, const Arguments& given, const std::stri
       if (!figure.starts_with(kPrefix)) continue;
       const std::string process = figure.substr(kPrefix.size());
       if (value <= threshold || std::ranges::count(ignored, process) > 0) continue;
-      hogs += fmt::format("{}{} on node {} takes {:.2f} of a CPU", hogs.empty() ? "" : ", ",
+      hogs += fmt::format("{}{} on node {} is using {:.2f} of a CPU", hogs.empty() ? "" : ", ",
                           process, node.name, value);
     }
   }
@@ -44,11 +44,12 @@ Result<void> FindHogs(ApiClient& client, const Arguments& given, const std::stri
 }
 
 Verb HogsVerb() {
-  Verb verb = MakeVerb("cpuhogs", endpoints::kListNodes,
-                       "Fail if a process on any node uses too much CPU, and name it.",
-                       "cpuhogs -t 0.5", Nothing(),
-                       {{"-t,--threshold", "limit as a fraction of a CPU (default 0.25)"},
-                        {"-i,--ignore NAME", "process to ignore, like sf-node", {}, Type::kMany}});
+  Verb verb =
+      MakeVerb("cpuhogs", endpoints::kListNodes,
+               "Report processes that use too much CPU on any node, and fail if there are any.",
+               "cpuhogs -t 0.5", Nothing(),
+               {{"-t,--threshold", "limit as a fraction of a CPU (default 0.25)"},
+                {"-i,--ignore NAME", "process to ignore, like sf-node", {}, Type::kMany}});
   verb.follow = &FindHogs;
   return verb;
 }
@@ -97,7 +98,7 @@ Verb NodeInstancesVerb() {
 
 Verb DevicesVerb() {
   return MakeVerb("devices", endpoints::kListDevices,
-                  "List the PCI devices that instances can get; for all users.", "devices",
+                  "List the PCI devices available to instances; for all users.", "devices",
                   Table({{"DEVICE", &DeviceView::model},
                          {"NODE", &DeviceView::node},
                          {"SLOTS", &DeviceView::slots},
@@ -110,47 +111,48 @@ Verb DevicesVerb() {
 }  // namespace
 
 Noun NodeNoun() {
-  return {"node",
-          "The servers of the cluster; for administrators",
-          &ListNames<endpoints::kListNodes, &NodeView::name>,
-          {MakeVerb("list", endpoints::kListNodes, "List nodes.", "list",
-                    Table({{"NAME", &NodeView::name},
-                           {"IP", &NodeView::ip},
-                           {"STATE", &NodeView::state, Format::kNodeState},
-                           {"RELEASE", &NodeView::release},
-                           {"CPUS", {&NodeView::limit, &RoomView::cpus}},
-                           {"USED", {&NodeView::used, &RoomView::cpus}},
-                           {"MEMORY MB", {&NodeView::limit, &RoomView::memory_mb}},
-                           {"USED", {&NodeView::used, &RoomView::memory_mb}},
-                           {"DISK GB", {&NodeView::limit, &RoomView::disk_gb}},
-                           {"USED", {&NodeView::used, &RoomView::disk_gb}},
-                           {"LAST SEEN", &NodeView::lastseen, Format::kTime},
-                           {"VIRT", &NodeView::virt_type}})),
-           ShowVerb(), NodeInstancesVerb(), DevicesVerb(), DrainNodeVerb(),
-           MakeVerb("undrain", endpoints::kUndrainNode, "Place instances on a node again.",
-                    "undrain n1", Nothing(), {kNode}),
-           DeleteNodeVerb(),
-           MakeVerb("locks", endpoints::kListWork,
-                    "Print the running operations of all nodes, as JSON.", "locks", Json()),
-           MakeVerb("processes", endpoints::kGetProcessMetrics,
-                    "Print CPU and memory usage of sf-node and each QEMU on a node, as JSON.",
-                    "processes n1", Json(), {kNode}),
-           MakeVerb("resources", endpoints::kListNodeEvents,
-                    "Show the capacity of a node and how much of it is used.", "resources n1",
-                    Table({{"NODE", &EventView::fqdn},
-                           {"CPUS", {&EventView::extra, &ResourcesExtra::cpus_limit}},
-                           {"USED", {&EventView::extra, &ResourcesExtra::cpus_used}},
-                           {"MEMORY MB", {&EventView::extra, &ResourcesExtra::memory_mb_limit}},
-                           {"USED", {&EventView::extra, &ResourcesExtra::memory_mb_used}},
-                           {"DISK GB", {&EventView::extra, &ResourcesExtra::disk_gb_limit}},
-                           {"USED", {&EventView::extra, &ResourcesExtra::disk_gb_used}}}),
-                    {kNode},
-                    [](const Arguments&) -> Result<json> {
-                      return ToApi(EventQuery{.event_type = "resources", .limit = 1});
-                    }),
-           HogsVerb(), EventsVerb("node", endpoints::kListNodeEvents, "events n1"),
-           SetMetadataVerb("node", endpoints::kNodeMetadata, "set-metadata n1 rack 7"),
-           DeleteMetadataVerb("node", endpoints::kNodeMetadata, "delete-metadata n1 rack")}};
+  return {
+      "node",
+      "The servers of the cluster; for administrators",
+      &ListNames<endpoints::kListNodes, &NodeView::name>,
+      {MakeVerb("list", endpoints::kListNodes, "List nodes.", "list",
+                Table({{"NAME", &NodeView::name},
+                       {"IP", &NodeView::ip},
+                       {"STATE", &NodeView::state, Format::kNodeState},
+                       {"RELEASE", &NodeView::release},
+                       {"CPUS", {&NodeView::limit, &RoomView::cpus}},
+                       {"USED", {&NodeView::used, &RoomView::cpus}},
+                       {"MEMORY MB", {&NodeView::limit, &RoomView::memory_mb}},
+                       {"USED", {&NodeView::used, &RoomView::memory_mb}},
+                       {"DISK GB", {&NodeView::limit, &RoomView::disk_gb}},
+                       {"USED", {&NodeView::used, &RoomView::disk_gb}},
+                       {"LAST SEEN", &NodeView::lastseen, Format::kTime},
+                       {"VIRT", &NodeView::virt_type}})),
+       ShowVerb(), NodeInstancesVerb(), DevicesVerb(), DrainNodeVerb(),
+       MakeVerb("undrain", endpoints::kUndrainNode, "Allow instances to be placed on a node again.",
+                "undrain n1", Nothing(), {kNode}),
+       DeleteNodeVerb(),
+       MakeVerb("locks", endpoints::kListWork,
+                "Print the running operations of all nodes, as JSON.", "locks", Json()),
+       MakeVerb("processes", endpoints::kGetProcessMetrics,
+                "Print CPU and memory usage of sf-node and each QEMU on a node, as JSON.",
+                "processes n1", Json(), {kNode}),
+       MakeVerb("resources", endpoints::kListNodeEvents,
+                "Show the capacity of a node and how much of it is used.", "resources n1",
+                Table({{"NODE", &EventView::fqdn},
+                       {"CPUS", {&EventView::extra, &ResourcesExtra::cpus_limit}},
+                       {"USED", {&EventView::extra, &ResourcesExtra::cpus_used}},
+                       {"MEMORY MB", {&EventView::extra, &ResourcesExtra::memory_mb_limit}},
+                       {"USED", {&EventView::extra, &ResourcesExtra::memory_mb_used}},
+                       {"DISK GB", {&EventView::extra, &ResourcesExtra::disk_gb_limit}},
+                       {"USED", {&EventView::extra, &ResourcesExtra::disk_gb_used}}}),
+                {kNode},
+                [](const Arguments&) -> Result<json> {
+                  return ToApi(EventQuery{.event_type = "resources", .limit = 1});
+                }),
+       HogsVerb(), EventsVerb("node", endpoints::kListNodeEvents, "events n1"),
+       SetMetadataVerb("node", endpoints::kNodeMetadata, "set-metadata n1 rack 7"),
+       DeleteMetadataVerb("node", endpoints::kNodeMetadata, "delete-metadata n1 rack")}};
 }
 
 }  // namespace sf::cli

@@ -49,32 +49,34 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
   const auto is_member = [](const InstanceView& one) { return one.group_uuid.has_value(); };
   std::string text;
   if (std::ranges::any_of(left.instances, is_member))
-    text += "The members of groups are replaced on other nodes, if those have room.\n";
+    text += "Group members will be replaced on other nodes, if those have capacity.\n";
   const auto first = std::ranges::find_if_not(left.instances, is_member);
   if (first != left.instances.end()) {
     text += fmt::format(
-        "If {} leaves for good, move each instance that is in no group, like this one:\n{}", node,
-        HowToMove(*first));
+        "To remove {} permanently, first move each instance that is not in a group, for "
+        "example:\n{}",
+        node, HowToMove(*first));
     const auto other = std::ranges::find_if(left.instances, [&](const InstanceView& one) {
       return !is_member(one) &&
              (one.power_state == PowerState::kOff) != (first->power_state == PowerState::kOff);
     });
     if (other != left.instances.end())
-      text +=
-          fmt::format("And one that is {}:\n{}", ToString(other->power_state), HowToMove(*other));
+      text += fmt::format("For an instance that is {}:\n{}", ToString(other->power_state),
+                          HowToMove(*other));
   }
   std::vector<std::string> files, unverified;
   for (const StrandedFileView& file : left.files)
     (file.verifying ? unverified : files).push_back(file.name);
   if (!unverified.empty()) {
     text += fmt::format(
-        "Other nodes are verifying their replicas of {}. To look again:\n  sf node drain {}\n",
+        "Other nodes are verifying their replicas of {}. To check again:\n  sf node drain {}\n",
         CountAndName(unverified, "file"), node);
   }
   if (files.empty()) return text;
   return text + fmt::format(
                     "No undrained node has {1} yet.\n"
-                    "Undrained nodes with room copy such files while {0} runs. To look again:\n"
+                    "Undrained nodes with enough disk space copy such files while {0} is running. "
+                    "To check again:\n"
                     "  sf node drain {0}\n",
                     node, CountAndName(files, "file"));
 }
@@ -91,7 +93,8 @@ std::string WhatIsDamaged(ApiClient& client, const std::string& node) {
   if (damage == status.problems.end() || std::ranges::none_of(damage->causes, is_about_node))
     return "";
   return fmt::format(
-      "{} has damaged files. Repair or salvage them before you remove it. To list them there:\n"
+      "{} has damaged files. Repair or salvage them before you remove it. To list them, run on "
+      "that node:\n"
       "  sudo sf-node verify\n",
       node);
 }
@@ -121,7 +124,8 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
   const std::string table = TRY(Present(client, DrainedInstances(), style, answer));
   const auto left = SettledContents(client, node);
   if (!left) {
-    Warn(fmt::format("cannot tell which files are left on {}: {}", node, left.error().message));
+    Warn(
+        fmt::format("cannot determine which files are left on {}: {}", node, left.error().message));
     return Outcome{table};
   }
   std::string advice = WhatIsLeft(node, *left);
@@ -132,11 +136,11 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
     return Outcome{table};
   }
   if (!advice.empty()) return Outcome{left->instances.empty() ? advice : table + "\n" + advice};
-  return Outcome{
-      fmt::format("Nothing in use is left on {}. To remove it, type this there:\n"
-                  "  sudo sf-node lost-found         # lists old disks, also those for an undo\n"
-                  "  sudo sf-node clear-host --all\n",
-                  node)};
+  return Outcome{fmt::format(
+      "Nothing in use is left on {}. To remove it, run on that node:\n"
+      "  sudo sf-node lost-found         # lists old disks, including those kept for an undo\n"
+      "  sudo sf-node clear-host --all\n",
+      node)};
 }
 
 void NameRestorable(ApiClient& client, const std::vector<InstanceView>& instances) {
@@ -155,7 +159,7 @@ void NameRestorable(ApiClient& client, const std::vector<InstanceView>& instance
   if (names.empty()) return;
   Warn(
       fmt::format("these instances have snapshots: {}. After the deletion, sf instance restore "
-                  "NAMESPACE/NAME brings each back, if another node has its snapshot",
+                  "NAMESPACE/NAME restores each one, if another node has its snapshot",
                   fmt::join(names, ", ")));
 }
 
@@ -184,7 +188,7 @@ Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
 Result<void> NameNextSteps(ApiClient& client, const Arguments& given,
                            const std::string& /*answer*/) {
   Warn(
-      fmt::format("the machine of {} still has the cluster's secrets. To end its access, run this "
+      fmt::format("the host of {} still has the cluster's secrets. To revoke its access, run this "
                   "on a node: sudo sf-node rotate-secrets",
                   Text(given, "node")));
   const auto nodes = client.Call(endpoints::kListNodes, {});
@@ -200,7 +204,7 @@ Result<void> NameNextSteps(ApiClient& client, const Arguments& given,
 Verb DrainNodeVerb() {
   Verb verb =
       MakeVerb("drain", endpoints::kDrainNode,
-               "Stop placing instances on a node, copy its files to others, and say what is left.",
+               "Stop placing instances on a node, copy its files to others, and show what is left.",
                "drain n1", DrainedInstances(), {{"node", "its name"}});
   verb.calls.push_back({endpoints::kGetNodeContents});
   verb.run = &DrainNode;
@@ -208,13 +212,13 @@ Verb DrainNodeVerb() {
 }
 
 Verb DeleteNodeVerb() {
-  Verb verb =
-      MakeVerb("delete", endpoints::kDeleteNode,
-               "Delete a node that will not return, with its instances.", "delete n3", Nothing(),
-               {{"node", "its name"},
-                {"--force", "even if it has the last replica of a file", &NodeDeletion::force,
-                 Type::kSwitch},
-                YesFlag()});
+  Verb verb = MakeVerb("delete", endpoints::kDeleteNode,
+                       "Delete a node that is permanently gone, with its instances.", "delete n3",
+                       Nothing(),
+                       {{"node", "its name"},
+                        {"--force", "even if it has the last replica of a file",
+                         &NodeDeletion::force, Type::kSwitch},
+                        YesFlag()});
   verb.prepare = &ConfirmNodeDeletion;
   verb.follow = &NameNextSteps;
   return verb;

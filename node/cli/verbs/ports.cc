@@ -48,7 +48,7 @@ Verb PublishVerb(const endpoints::Operation& endpoint, const endpoints::Operatio
                  std::string_view help, std::string_view example,
                  std::vector<Parameter> parameters) {
   parameters.push_back(
-      {"--public", "let each node answer the port at its own address", {}, Type::kSwitch});
+      {"--public", "publish the port on each node's own address", {}, Type::kSwitch});
   return {.name = "publish",
           .calls = {Call{endpoint}, Call{public_endpoint}},
           .help = help,
@@ -66,22 +66,22 @@ std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
   const std::vector<Column> columns = {
       {"ADDRESS", &PortView::address}, {"PORT", &PortView::port}, {"TO", &PortView::to}};
-  return {
-      PublishVerb(endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
-                  "Open a port of an instance to the outside, for TCP and UDP, and print where.",
-                  "publish web1 443:8443",
-                  {instance,
-                   {"port", "outside port; 443:8443 if the instance uses another one"},
-                   {"--network", "network of the interface (default: the first with NAT)",
-                    &InstancePublishRequest::network}}),
-      MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
-               "unpublish web1 443", Nothing(), {instance, {"port", "outside port"}}),
-      MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.", "ports web1",
-               Table(columns), {instance})};
+  return {PublishVerb(endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
+                      "Publish a port of an instance, for TCP and UDP, and print its address.",
+                      "publish web1 443:8443",
+                      {instance,
+                       {"port", "external port; 443:8443 if the instance uses another one"},
+                       {"--network", "network of the interface (default: the first with NAT)",
+                        &InstancePublishRequest::network}}),
+          MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
+                   "unpublish web1 443", Nothing(), {instance, {"port", "external port"}}),
+          MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.",
+                   "ports web1", Table(columns), {instance})};
 }
 
 Parameter OpenPortsFlag() {
-  return {"--ports", "let in only these, like 22,443; all: open all again"};
+  return {"--ports",
+          "allow only these inbound ports, like 22,443, or all to allow every port again"};
 }
 
 Result<json> OpenPortOfWord(const std::string& typed) {

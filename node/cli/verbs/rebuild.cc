@@ -32,15 +32,16 @@ Result<void> ConfirmRebuild(ApiClient& client, const Arguments& given, const Cha
       !Has(given, "undo") &&
       TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")})).undo_until.has_value();
   if (!change.keeps_old_disks.has_value()) {
-    if (has_other_undo) question += " --undo still brings back the last guest that had started.";
+    if (has_other_undo) question += " --undo can still restore the last guest that started.";
     return Confirm(question);
   }
   question +=
       change.undo_s == 0
           ? " This cannot be undone."
-          : fmt::format(" --undo brings the present disks back for up to {}.",
+          : fmt::format(" --undo can restore the current disks for up to {}.",
                         AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
-  if (has_other_undo) question += " The disks from before the last rebuild are deleted for good.";
+  if (has_other_undo)
+    question += " The disks from before the last rebuild will be permanently deleted.";
   return Confirm(question);
 }
 
@@ -60,9 +61,12 @@ Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& 
   // Scripts rebuild routinely, so only an overlap suggests a mistake.
   const auto now = client.Call(endpoints::kGetInstance, {Text(given, "instance")});
   if (now && now->undo_until && IsUnderConstruction(now->state))
-    Warn(now->name + " is still being rebuilt or restored; a further rebuild may delete the undo");
+    Warn(now->name +
+         " is still being rebuilt or restored; another rebuild may delete the disks kept for "
+         "--undo");
   SayIfInterrupted(
-      "the rebuild continues if the cluster has accepted it. A second one deletes the undo");
+      "the rebuild continues if the cluster has accepted it. A second rebuild deletes the disks "
+      "kept for --undo");
   return {};
 }
 
@@ -82,11 +86,12 @@ Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& bod
 Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
   if (MayAsk(given)) {
     const ChangeView change = TRY(TryRebuild(client, given, endpoints::kUndoRebuild, body));
-    TRY(ConfirmRebuild(client, given, change,
-                       fmt::format("{} gets the disks and settings from before its last rebuild.",
-                                   Text(given, "instance"))));
+    TRY(ConfirmRebuild(
+        client, given, change,
+        fmt::format("{} will revert to the disks and settings from before its last rebuild.",
+                    Text(given, "instance"))));
   }
-  SayIfInterrupted("the undo continues if the cluster has accepted it. A second one takes it back");
+  SayIfInterrupted("the undo continues if the cluster has accepted it. A second undo reverses it");
   return {};
 }
 
@@ -95,9 +100,10 @@ Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
   const bool is_undo = Has(given, "undo");
   if (!is_undo && !Has(given, "snapshot"))
     return CheckLacks(given, {"disk-size", "placement"},
-                      "needs a snapshot: " + WayToKeepData(Text(given, "instance")));
+                      "requires a snapshot: " + WayToKeepData(Text(given, "instance")));
   if (Has(given, "image"))
-    return Fail(Code::kInvalid, "name either an image or --{}", is_undo ? "undo" : "snapshot");
+    return Fail(Code::kInvalid, "specify either an image or --{}, not both",
+                is_undo ? "undo" : "snapshot");
   if (!is_undo) {
     verb.calls.front().endpoint = endpoints::kRestoreInstance;
     verb.prepare = &PrepareRestore;
@@ -106,7 +112,7 @@ Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
   verb.calls.front().endpoint = endpoints::kUndoRebuild;
   verb.prepare = &PrepareUndo;
   return CheckLacks(given, {"snapshot", "cpus", "memory", "disk-size", "placement"},
-                    "does not go with --undo, which brings back the old settings");
+                    "cannot be used with --undo, which restores the previous settings");
 }
 
 }  // namespace
@@ -126,11 +132,11 @@ Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const Cha
   Arguments current = given;
   if (snapshot.current_instance_uuid) current["instance"] = {*snapshot.current_instance_uuid};
   const char* const since = snapshot.has_run_since
-                                ? "The guest has run since, and loses what it wrote."
-                                : "The guest has not run since.";
+                                ? "The guest has run since then; its changes will be lost."
+                                : "The guest has not run since then.";
   return ConfirmRebuild(
       client, current, change,
-      fmt::format("{} returns to the snapshot {}, taken {} ago. {}", Text(given, "instance"),
+      fmt::format("{} will be restored to snapshot {}, taken {} ago. {}", Text(given, "instance"),
                   snapshot.name, AgeInWords(snapshot.created_at), since));
 }
 
@@ -145,23 +151,25 @@ Result<void> AnnounceRestore(ApiClient& client, const Arguments& given, const st
   }
   SayIfInterrupted(
       "the restore continues if the cluster has accepted it. Check sf instance events before you "
-      "repeat it, because a second restore deletes the undo");
+      "repeat it, because a second restore deletes the disks kept for --undo");
   return {};
 }
 
 Verb RebuildVerb(View view) {
   Verb verb = MakeVerb(
       "rebuild", endpoints::kRebuildInstance,
-      "Give an instance fresh disks, or earlier ones. It keeps its name, addresses and ports.",
+      "Replace the disks of an instance with fresh or earlier ones. It keeps its name, addresses "
+      "and ports.",
       "rebuild web1 debian:13 --memory 2G", std::move(view),
       {{"instance", "its name or UUID"},
-       {"[image]", "image for the first disk (default: the same again)", &InstanceRebuild::image},
+       {"[image]", "image for the first disk (default: the current image)",
+        &InstanceRebuild::image},
        {"--cpus COUNT", "virtual CPUs", &InstanceRebuild::cpus, Type::kNumber},
        {"--memory SIZE", "in MB, or with a unit: 2G", &InstanceRebuild::memory, Type::kMegabytes},
-       {"--snapshot", "take the disks of this named snapshot", &InstanceRestore::snapshot},
+       {"--snapshot", "restore the disks from this named snapshot", &InstanceRestore::snapshot},
        {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"},
        {"-p,--placement NODE", "with --snapshot: the node to run on", &InstanceRestore::placed_on},
-       {"--undo", "take the disks and settings from before the last rebuild", {}, Type::kSwitch},
+       {"--undo", "restore the disks and settings from before the last rebuild", {}, Type::kSwitch},
        YesFlag()});
   verb.prepare = &PrepareFreshDisks;
   verb.adapt = &ChooseKindOfRebuild;

@@ -49,7 +49,7 @@ Result<Outcome> RemoveKey(ApiClient& client, const Arguments& given, Style style
   if (!removal.operation_uuid) {
     return Fail(Code::kConflict,
                 "the key is {} the settings of {}, but the guest may still have it, because its "
-                "agent is not ready; repeat this when the guest runs, or rebuild it",
+                "agent is not ready; retry when the guest is running, or rebuild it",
                 removal.was_in_settings ? "removed from" : "not in", instance);
   }
   nlohmann::json said = nlohmann::json::array();
@@ -66,7 +66,7 @@ Result<Outcome> RemoveKey(ApiClient& client, const Arguments& given, Style style
 Verb RemoveKeyVerb() {
   Verb verb = MakeVerb(
       "remove-key", endpoints::kRemoveSshKey,
-      "Remove an SSH key from the guest's accounts and from the settings, and say where it "
+      "Remove an SSH key from the guest's accounts and from the settings, and report where it "
       "remains.",
       "remove-key web1 ann.pub", Lines(),
       {{"instance", "its name or UUID"}, {"key", "a file with the public key, or the key itself"}});

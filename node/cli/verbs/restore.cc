@@ -93,7 +93,7 @@ std::string AdviceOnNamesake(ApiClient& client, const std::string& instance,
   });
   if (found == all.rend()) return "";
   return fmt::format(
-      "; a deleted instance called {0} has the snapshot {1}: sf instance restore {2} {1} --as "
+      "; a deleted instance named {0} has the snapshot {1}: sf instance restore {2} {1} --as "
       "{0:.59}-old",
       now->name, found->name, found->instance_uuid);
 }
@@ -112,9 +112,10 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
     if (!named.empty())
       advice += fmt::format("; for the last named one: sf instance restore {} {}", instance,
                             named.back().name);
-    return Fail(Code::kConflict,
-                "the newest snapshot of {} has no name, so it is only an image; to use it: {}",
-                instance, advice);
+    return Fail(
+        Code::kConflict,
+        "the newest snapshot of {} is unnamed, so it can only be used as an image; to use it: {}",
+        instance, advice);
   }
   if (named.empty()) {
     std::string advice = AdviceOnNamesake(client, instance, std::nullopt);
@@ -147,7 +148,7 @@ Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& i
     chosen = TRY(NewestSnapshot(client, instance, all));
   }
   if (chosen.name_space != client.name_space())
-    Hint(fmt::format("instance {} belongs to the namespace {}", chosen.instance_name,
+    Hint(fmt::format("instance {} belongs to namespace {}", chosen.instance_name,
                      chosen.name_space));
   std::string text = JsonText(ToApi(chosen));
   TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, text));
@@ -191,9 +192,9 @@ Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, S
 
 Result<void> ChooseKindOfRestore(Verb& verb, const Arguments& given) {
   if (Has(given, "name"))
-    TRY(CheckLacks(given, {"snapshot", "undo"}, "does not go with the name of a snapshot"));
+    TRY(CheckLacks(given, {"snapshot", "undo"}, "cannot be used with a snapshot name"));
   if (!Has(given, "undo")) return {};
-  TRY(CheckLacks(given, {"as", "stopped"}, "does not go with --undo"));
+  TRY(CheckLacks(given, {"as", "stopped"}, "cannot be used with --undo"));
   verb = InstanceVerb("rebuild");
   return verb.adapt(verb, given);
 }
@@ -218,18 +219,21 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
 Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
   if (!Has(given, "snapshot"))
     return CheckLacks(given, {"disk-size"},
-                      "needs --snapshot; for an image, write --disk SIZE@IMAGE");
-  if (Has(given, "image")) return Fail(Code::kInvalid, "name either an image or --snapshot");
+                      "requires --snapshot; for an image, use --disk SIZE@IMAGE");
+  if (Has(given, "image"))
+    return Fail(Code::kInvalid, "specify either an image or --snapshot, not both");
   if (Text(given, "snapshot").find('/') == std::string::npos)
     return Fail(Code::kInvalid,
-                "--snapshot is INSTANCE/SNAPSHOT; sf instance snapshots lists them");
+                "--snapshot expects INSTANCE/SNAPSHOT; sf instance snapshots lists them");
   const std::set<std::string> allowed = {
       "name",        "snapshot",     "cpus",        "memory", "disk-size",  "placement",
       "floated",     "network",      "networkspec", "sshkey", "sshkeydata", "password",
       "no-password", "delete-after", "namespace",   "yes",    "no-yes"};
   for (const auto& [flag, values] : given) {
     if (!allowed.contains(flag))
-      return Fail(Code::kInvalid, "--{} does not go with --snapshot, which has the settings", flag);
+      return Fail(Code::kInvalid,
+                  "--{} cannot be used with --snapshot: a clone uses the snapshot's settings",
+                  flag);
   }
   verb.body = nullptr;
   verb.run = &CloneFromSnapshot;
@@ -239,22 +243,22 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
 }  // namespace
 
 Verb RestoreVerb(View view) {
-  Verb verb =
-      MakeVerb("restore", endpoints::kRestoreSnapshot,
-               "Return an instance to a snapshot, also after it was deleted.",
-               "restore web1 before", std::move(view),
-               {{"instance", "its name or UUID"},
-                {"[name]", "of the snapshot (default: the newest)"},
-                {"--snapshot", "that name as a flag"},
-                {"--cpus COUNT", "virtual CPUs", &SnapshotRestore::cpus, Type::kNumber},
-                {"--memory SIZE", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb,
-                 Type::kMegabytes},
-                {"--disk-size", "a larger first disk, in GB or with a unit: 40G"},
-                {"-p,--placement NODE", "the node to run on", &SnapshotRestore::placed_on},
-                {"--stopped", "leave it switched off", &SnapshotRestore::stopped, Type::kSwitch},
-                {"--as NAME", "a new name for a deleted instance", &SnapshotRestore::name},
-                {"--undo", "take back the last restore or rebuild", {}, Type::kSwitch},
-                YesFlag()});
+  Verb verb = MakeVerb(
+      "restore", endpoints::kRestoreSnapshot,
+      "Restore an instance from a snapshot, even if the instance was deleted.",
+      "restore web1 before", std::move(view),
+      {{"instance", "its name or UUID"},
+       {"[name]", "snapshot name (default: the newest)"},
+       {"--snapshot", "snapshot name, as an option"},
+       {"--cpus COUNT", "virtual CPUs", &SnapshotRestore::cpus, Type::kNumber},
+       {"--memory SIZE", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb,
+        Type::kMegabytes},
+       {"--disk-size", "a larger first disk, in GB or with a unit: 40G"},
+       {"-p,--placement NODE", "the node to run on", &SnapshotRestore::placed_on},
+       {"--stopped", "leave the instance powered off", &SnapshotRestore::stopped, Type::kSwitch},
+       {"--as NAME", "a new name for a deleted instance", &SnapshotRestore::name},
+       {"--undo", "undo the last restore or rebuild", {}, Type::kSwitch},
+       YesFlag()});
   verb.run = &RestoreFromSnapshot;
   verb.adapt = &ChooseKindOfRestore;
   return verb;
@@ -262,7 +266,7 @@ Verb RestoreVerb(View view) {
 
 Verb WithCloning(Verb create) {
   create.parameters.push_back(
-      {"--snapshot", "INSTANCE/SNAPSHOT: make a clone with its disks and settings"});
+      {"--snapshot", "INSTANCE/SNAPSHOT: create a clone with the snapshot's disks and settings"});
   create.parameters.push_back(
       {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"});
   create.adapt = &ChooseKindOfCreation;

@@ -27,7 +27,7 @@ class StallTimer {
     if (std::exchange(bytes_, bytes) != bytes) moved_ = waited;
     const auto quiet = waited - moved_.value_or(0s);
     if (quiet < 1h + std::chrono::seconds(size / kMinBytesPerSecond)) return {};
-    return Fail(Code::kNotReady, "no bytes have moved for {} minutes; the operation continues",
+    return Fail(Code::kNotReady, "no data was copied for {} minutes; the operation continues",
                 quiet / 1min);
   }
 
@@ -67,7 +67,7 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string&
     const auto now = std::ranges::find(all, asked.artifact_uuid, &NamedSnapshotView::artifact_uuid);
     if (now == all.end()) return Fail(Code::kNotFound, "snapshot {} not found", asked.name);
     if (now->state == SnapshotState::kError)
-      return Fail(Code::kConflict, "snapshot {} has failed: {}", now->name,
+      return Fail(Code::kConflict, "snapshot {} failed: {}", now->name,
                   now->error_message.value_or(""));
     if (now->state == SnapshotState::kCreated || client.patience() == 0s) {
       answer =
@@ -75,7 +75,8 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string&
       return true;
     }
     if (limit == WaitLimit::kAsyncFlag && waited >= client.patience())
-      return Fail(Code::kNotReady, "the snapshot is not finished after {} s; it continues",
+      return Fail(Code::kNotReady,
+                  "the snapshot is not finished after {} s; it continues in the background",
                   client.patience().count());
     TRY(stall.Check(waited, now->copied_bytes, now->total_bytes));
     if (limit == WaitLimit::kNoProgress && waited >= next_detail && !stall.IsMoving(waited)) {

@@ -33,7 +33,7 @@ bool ShowsExitStatus(const std::string& log, int status) {
 
 /// Returns the last message in a log of ssh that is not for debugging.
 std::string LastError(const std::string& log) {
-  std::string last = "the connection has ended";
+  std::string last = "the connection was closed";
   std::istringstream lines(log);
   for (std::string line; std::getline(lines, line);) {
     for (const char* const other :
@@ -79,7 +79,7 @@ Result<std::string> IdentityOption(const std::string& file) {
   const std::string target = std::filesystem::absolute(file, ignored);
   for (const char* const ending : {"", ".pub", "-cert.pub"}) {
     if (::symlink((target + ending).c_str(), (link + ending).c_str()) != 0)
-      return FailErrno("make a link to", file);
+      return FailErrno("create a link to", file);
   }
   return "-i" + link;
 }
@@ -167,7 +167,7 @@ Result<void> SshSession::CheckInstance() {
   }
   const Error& error = instance.error();
   if (error.code != Code::kUnauthorized && error.code != Code::kNotFound) return {};
-  return Fail(Code::kForbidden, "the cluster refuses access to the machine: {}", error.message);
+  return Fail(Code::kForbidden, "the cluster denied access to the machine: {}", error.message);
 }
 
 template <class Attempt>
@@ -252,7 +252,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
                                      (socket.empty() || SharedConnection::IsAlive(socket)))
           : ShowsExitStatus(log, status);
   if (has_ended && relay.is_complete()) return status;
-  return Fail(Code::kUnavailable, "the connection broke: {}", why.empty() ? LastError(log) : why);
+  return Fail(Code::kUnavailable, "connection lost: {}", why.empty() ? LastError(log) : why);
 }
 
 // The client of OpenSSH cannot send a signal, so this takes a second session.
@@ -270,22 +270,23 @@ tl::unexpected<Error> SshSession::WhyNotBegun(int status, const std::string& log
                                               std::string_view output) {
   if (status != kSshFailed) {
     const std::string_view said = Trimmed(output);
-    return Fail(Code::kForbidden,
-                "the guest runs no command for {}; name its user with -l{}{:.300}", options_.user,
-                said.empty() ? "" : ". It says: ", said);
+    return Fail(
+        Code::kForbidden,
+        "the guest does not run commands as user {}; specify its login user with -l{}{:.300}",
+        options_.user, said.empty() ? "" : ". Guest output: ", said);
   }
   std::string why = broken_.Take();
   if (why.empty()) why = LastError(log);
   if (Mentions(log, "Entering interactive session") || Mentions(log, "master session id"))
-    return Fail(Code::kUnavailable, "the connection broke: {}", why);
+    return Fail(Code::kUnavailable, "connection lost: {}", why);
   if (Mentions(log, "Host key verification failed")) {
-    return Fail(Code::kForbidden, "the guest has another host key than {}",
-                trusts_first_ ? "at first" : "it has reported");
+    return Fail(Code::kForbidden, "the guest's host key does not match the one {}",
+                trusts_first_ ? "first seen" : "it reported");
   }
   if (!Mentions(log, "Permission denied")) return Fail(Code::kNotReady, "cannot log in: {}", why);
   // A guest that has reported nothing may not have read its keys yet.
   return Fail(trusts_first_ ? Code::kNotReady : Code::kUnauthorized,
-              "cannot log in: the guest refuses the key for {}", options_.user);
+              "cannot log in: the guest rejected the key for {}", options_.user);
 }
 
 }  // namespace sf::cli

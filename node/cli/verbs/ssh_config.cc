@@ -40,7 +40,7 @@ std::string HostBlock(const std::string& hosts, const Guest& guest, const std::s
     if (file.find("${") == std::string::npos) {
       block += fmt::format("  IdentityFile {}\n", ProxyWord(file));
     } else {
-      Warn(fmt::format("the settings of ssh cannot name the key {}; rename its file", file));
+      Warn(fmt::format("cannot use key {} in an SSH configuration; rename the file", file));
     }
   }
   block += fmt::format("  ProxyCommand {} {} instance ssh-proxy {}\n", ProxyWord(OwnPath()), flags,
@@ -73,8 +73,9 @@ Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, St
     if (uses[name] > 1) {
       ref = guest.instance.uuid;
       patterns = fmt::format("{}-{:.8}.sf", name, ref);
-      Warn(fmt::format("several instances are called {}, so one is {}, until its next rebuild",
-                       name, patterns));
+      Warn(fmt::format(
+          "several instances are named {}, so one is listed as {} until its next rebuild", name,
+          patterns));
     } else if (uses.try_emplace(Lowered(name), 1).second) {
       patterns += " " + Lowered(patterns);  // Some editors write host names in lower case.
     }
@@ -113,10 +114,10 @@ Result<Outcome> PrintHostKeys(ApiClient& client, const Arguments& given, Style /
 }  // namespace
 
 Verb SshConfigCommand() {
-  Verb verb =
-      MakeVerb("ssh-config", endpoints::kListInstances,
-               "Print settings with which ssh, rsync and editors reach each instance as NAME.sf.",
-               "ssh-config > ~/.ssh/sf.conf", Nothing());
+  Verb verb = MakeVerb(
+      "ssh-config", endpoints::kListInstances,
+      "Print an SSH configuration that lets ssh, rsync and editors reach each instance as NAME.sf.",
+      "ssh-config > ~/.ssh/sf.conf", Nothing());
   verb.run = &PrintSshConfig;
   return verb;
 }
@@ -129,7 +130,7 @@ std::vector<Verb> SshConfigVerbs() {
       "ssh-proxy web1", Nothing(), {instance});
   proxy.run = &ProxySsh;
   Verb keys = MakeVerb("host-keys", endpoints::kGetInstance,
-                       "Print the SSH host keys, as lines of known_hosts; for sf ssh-config.",
+                       "Print the SSH host keys, in known_hosts format; for sf ssh-config.",
                        "host-keys web1", Nothing(), {instance});
   keys.run = &PrintHostKeys;
   proxy.is_saved = keys.is_saved = true;

@@ -38,7 +38,7 @@ void ListApiFields(ListedNode& node, auto field) {
 /// An older node does not report the time.
 std::string DescribeLastSave(std::optional<double> saved_at) {
   if (!saved_at) return "";
-  if (*saved_at == 0) return "Saved:      never; run sudo sf-node backup --to FOLDER\n";
+  if (*saved_at == 0) return "Saved:      never; run sudo sf-node backup --to DIRECTORY\n";
   return fmt::format("Saved:      {} ago, with all files\n", AgeInWords(*saved_at));
 }
 
@@ -71,12 +71,11 @@ std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusVi
                             {"FREE DISK", &ListedNode::disk},
                             {"ROOM FOR INSTANCES", &ListedNode::room}});
   const std::string backups =
-      !status.own_database.value_or(false) ? "none by the cluster, because the database is your own"
-      : missing > 0 ? fmt::format("today's is missing on {} of {} machines", missing, hosts)
-                    : "daily, on each machine with a copy";
-  return fmt::format("{}\nDatabase:   {} of {} {}\nBackups:    {}\n{}Mesh:       {}\n",
-                     Render(table, style, JsonText(ToApi(listed))), copies, hosts,
-                     hosts == 1 ? "copy answers" : "copies answer", backups,
+      !status.own_database.value_or(false) ? "not managed (external database)"
+      : missing > 0 ? fmt::format("today's backup is missing on {} of {} replicas", missing, hosts)
+                    : "daily, on each database replica";
+  return fmt::format("{}\nDatabase:   {} of {} replicas ready\nBackups:    {}\n{}Mesh:       {}\n",
+                     Render(table, style, JsonText(ToApi(listed))), copies, hosts, backups,
                      DescribeLastSave(status.saved_at),
                      encrypted > 0 ? "encrypted" : "not encrypted");
 }
@@ -98,7 +97,7 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
   const auto& problems = status.problems;
   // Another server's answer must not pass for good news.
   if (!json::parse(answer).contains(KeyOf(&StatusView::problems)))
-    return Fail(Code::kUnavailable, "the node's answer is unexpected: {:.200}", answer);
+    return Fail(Code::kUnavailable, "unexpected response from the node: {:.200}", answer);
   Outcome outcome{.status = problems.empty() ? 0 : kExitFailed};
   if (style == Style::kJson) return Outcome{Render(Json(), style, answer), outcome.status};
   std::string& text = outcome.text;
@@ -119,15 +118,16 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
 Result<std::int64_t> ReadSince(const std::string& text) {
   if (const auto moment = ReadMoment(text, std::time(nullptr))) {
     if (moment->may_be_utc)
-      Warn(fmt::format("{0} is read as local time; if it is from a pipe of sf, write \"{0} UTC\"",
-                       text));
+      Warn(fmt::format(
+          "{0} is interpreted as local time; if it came from piped sf output, use \"{0} UTC\"",
+          text));
     return moment->seconds;
   }
   const auto seconds = Seconds("--since", text);
   if (seconds) return std::max<std::int64_t>(std::time(nullptr) - *seconds, 0);
   return Fail(Code::kInvalid,
-              "--since is a time like 2h or 7d, or a date like 2026-03-01 14:00 or "
-              "2026-03-01T13:00Z, and not {}",
+              "invalid --since '{}': expected a duration like 2h or 7d, or a date like 2026-03-01 "
+              "14:00 or 2026-03-01T13:00Z",
               text);
 }
 
@@ -203,7 +203,7 @@ Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style styl
 Verb StatusCommand() {
   Verb verb = MakeVerb(
       "status", endpoints::kGetStatus,
-      "Show whether all is well, and what to do if not. Problems exit with 1, notices with 0.",
+      "Show cluster health and how to fix problems. Exits with 1 on problems, 0 on notices only.",
       "status", Nothing());
   verb.run = &ShowStatus;
   return verb;
@@ -211,14 +211,14 @@ Verb StatusCommand() {
 
 Verb EventsCommand() {
   Verb verb = MakeVerb(
-      "events", endpoints::kListEvents, "List what has happened and who did it, the newest last.",
+      "events", endpoints::kListEvents, "List events and who caused them, newest last.",
       "events web1 --since 2h", Nothing(),
-      {{"[name]", "only objects with this name or UUID, also deleted ones"},
+      {{"[name]", "only objects with this name or UUID, including deleted ones"},
        {"--since TIME",
         "1h30m, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
-       {"-f,--follow", "go on with new events; with --json, one a line", {}, Type::kSwitch},
+       {"-f,--follow", "keep printing new events; with --json, one per line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
-       {"-l,--limit COUNT", "maximum number (default: 50, or all with --since)"},
+       {"-l,--limit COUNT", "maximum number of events (default: 50, or all with --since)"},
        ChildrenFlag()});
   verb.run = &ListEvents;
   return verb;

@@ -29,7 +29,9 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
       file.starts_with("label:"))
     return {};
   if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) {
-    return Fail(Code::kInvalid, "{} has a slash, but is neither a file here nor a URL", file);
+    return Fail(Code::kInvalid,
+                "invalid image '{}': a name with a slash must be an existing local file or a URL",
+                file);
   }
   std::string name = std::filesystem::path(file).stem().string().substr(0, kLongestImageName / 2);
   std::ranges::replace_if(name, std::not_fn(&FitsImageName), '-');
@@ -39,7 +41,7 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
   if (found) return {};
   if (found.error().code != Code::kNotFound) return tl::unexpected(found.error());
   TRY(UploadFile(client, file, name, {.name_space = client.name_space()}));
-  Hint(fmt::format("{} is kept as the image {}", file, name));
+  Hint(fmt::format("uploaded {} as image {}", file, name));
   return {};
 }
 
@@ -96,7 +98,7 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
 void DeleteInterimArtifact(ApiClient& client, const std::string& uuid) {
   const auto deleted = client.Call(endpoints::kDeleteArtifact, {uuid});
   if (!deleted && deleted.error().code != Code::kNotFound)
-    Warn(fmt::format("the artifact {} is left: {}", uuid, deleted.error().message));
+    Warn(fmt::format("cannot delete temporary artifact {}: {}", uuid, deleted.error().message));
 }
 
 Result<void> UploadLocalImages(ApiClient& client, json& body) {

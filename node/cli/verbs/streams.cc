@@ -106,7 +106,7 @@ Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter
   const Bell stop;
   std::thread input([&, socket = near.get()] {
     if (!CopyInput(socket, stop.descriptor(), escape))
-      reason->Set("the instance has not taken all of the input");
+      reason->Set("the instance did not read all of the input");
     // QEMU closes a console whose reader has ended, and the answer to the last command would be
     // lost.
     bool waits = escape != nullptr && !escape->ended();
@@ -143,7 +143,8 @@ Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
   Result<void> done;
   bool is_terminal = false;
   {
-    Hint(fmt::format("connected to {}; to leave, type ~. at the beginning of a line", instance));
+    Hint(fmt::format("connected to {}; to disconnect, type ~. at the beginning of a line",
+                     instance));
     constexpr std::size_t kSerialColumns = 80;
     if (const std::size_t columns = TerminalColumns();
         columns != 0 && columns != SIZE_MAX && columns != kSerialColumns)
@@ -166,7 +167,9 @@ Result<std::pair<std::uint16_t, std::string>> SplitPorts(const std::string& text
   const std::string there = is_same ? text : text.substr(colon + 1);
   const auto port =
       ToNumber<std::uint16_t>(std::string_view(text).substr(0, is_same ? text.find('@') : colon));
-  if (!port) return Fail(Code::kInvalid, "{} is no port, like 80, or 8080:80", text);
+  if (!port)
+    return Fail(Code::kInvalid,
+                "invalid port '{}': expected PORT or LOCAL:PORT, like 80 or 8080:80", text);
   return std::pair(*port, there);
 }
 
@@ -191,7 +194,7 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
     return tl::unexpected(done.error());
   }
   if (Has(given, "stdio")) {
-    return Fail(Code::kInvalid, "{} is not known here", Text(given, "stdio"));
+    return Fail(Code::kInvalid, "unexpected argument '{}'", Text(given, "stdio"));
   }
   const auto [here, there] = TRY(SplitPorts(ports));
   const auto report = [&instance, local = here, remote = there](const std::string& why) {
@@ -199,8 +202,8 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
     HintAtLoopback(why, instance, local, remote);
   };
   const auto port = TRY(LocalPort::Listen(client, instance, "tcp/" + there, here, report));
-  fmt::print("127.0.0.1:{} leads to port {} of {} until you end this with Ctrl-C\n", port->port(),
-             there, instance);
+  fmt::print("127.0.0.1:{} forwards to port {} of {}; press Ctrl-C to stop\n", port->port(), there,
+             instance);
   std::fflush(stdout);
   port->Wait();
   return Outcome{};
@@ -236,22 +239,22 @@ Verb StreamVerb(std::string_view name, std::string_view help, std::string_view e
 }  // namespace
 
 std::vector<Verb> StreamVerbs() {
-  return {
-      StreamVerb("console", "Use the serial console. To leave, begin a line with ~. as in ssh.",
-                 "console web1",
-                 {kInstance, {"--take", "take it over from its present reader", {}, Type::kSwitch}},
-                 &Console),
-      StreamVerb("forward",
-                 "Forward a local port to a port of an instance. With - as last argument, use "
-                 "standard input "
-                 "and output: for ProxyCommand of ssh.",
-                 "forward web1 8080:80",
-                 {kInstance,
-                  {"ports", "PORT, LOCAL:PORT, or PORT@NETWORK if there are several networks"},
-                  {"[stdio]", "- for standard input and output instead of a local port"}},
-                 &ForwardPort),
-      StreamVerb("screen", "Open the screen with remote-viewer, from any machine.", "screen web1",
-                 {kInstance}, &Screen)};
+  return {StreamVerb(
+              "console",
+              "Connect to the serial console. To disconnect, begin a line with ~. as in ssh.",
+              "console web1",
+              {kInstance, {"--take", "take over the console if it is in use", {}, Type::kSwitch}},
+              &Console),
+          StreamVerb("forward",
+                     "Forward a local port to a port of an instance. With - as the last argument, "
+                     "use standard input and output, for ssh's ProxyCommand.",
+                     "forward web1 8080:80",
+                     {kInstance,
+                      {"ports", "PORT, LOCAL:PORT, or PORT@NETWORK if there are several networks"},
+                      {"[stdio]", "- for standard input and output instead of a local port"}},
+                     &ForwardPort),
+          StreamVerb("screen", "Open the screen with remote-viewer, from any machine.",
+                     "screen web1", {kInstance}, &Screen)};
 }
 
 // A stream opens before the guest has accepted the connection, so only a greeting shows a server.
@@ -271,7 +274,7 @@ Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& insta
     pollfd readable{server.stream->descriptor(), POLLIN, 0};
     ::poll(&readable, 1, kLookMs);
   }
-  return Fail(Code::kNotReady, "no SSH server answers");
+  return Fail(Code::kNotReady, "the SSH server is not responding");
 }
 
 Result<void> RelayStandardStreams(GreetedStream server) {
@@ -314,7 +317,8 @@ Result<std::unique_ptr<LocalPort>> LocalPort::Listen(ApiClient& client, std::str
   ::setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
   if (::bind(listener.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
       ::listen(listener.get(), SOMAXCONN) != 0) {
-    return Fail(Code::kInternal, "cannot listen on port {}: {}; another one: LOCAL:{}", port,
+    return Fail(Code::kInternal,
+                "cannot listen on port {}: {}; choose another local port with LOCAL:{}", port,
                 std::strerror(errno), to.substr(to.find('/') + 1));
   }
   socklen_t size = sizeof address;

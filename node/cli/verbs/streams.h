@@ -65,8 +65,8 @@ struct GreetedStream {
 
 /// OpenSSH 9.8 and later penalise an address, and all streams come from the same one.
 inline constexpr std::string_view kSshPenalty =
-    "its SSH server refuses connections for now, probably after failed logins; that usually ends "
-    "within a minute, and at most after ten";
+    "its SSH server is temporarily refusing connections, probably after failed logins; this "
+    "usually lasts under a minute, and at most ten";
 
 /// Connects to port 22 of an instance. kNotReady: no server answers there, or kSshPenalty.
 Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);

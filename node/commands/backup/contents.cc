@@ -79,7 +79,7 @@ Result<Blob> ToSavedBlob(SavedRow& row) {
   };
   // It becomes the name of a file.
   if (!images::IsSha256(row["sha256"]))
-    return Fail(Code::kCorrupt, "the backup is broken: blob {} has no digest", row["uuid"]);
+    return Fail(Code::kCorrupt, "the backup is corrupt: blob {} has no digest", row["uuid"]);
   return Blob{.uuid = BlobId(row["uuid"]),
               .sha256 = row["sha256"],
               .sha512 = row["sha512"],
@@ -195,7 +195,7 @@ std::vector<SavedInstance> FindInstances(SavedTables& tables,
 Result<std::time_t> TimeOfBackup(const BackupHead& head) {
   std::tm parts = {};
   if (::strptime(head.taken_at.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr)
-    return Fail(Code::kCorrupt, "the backup is broken: it has no time");
+    return Fail(Code::kCorrupt, "the backup is corrupt: missing timestamp");
   return ::timegm(&parts);
 }
 

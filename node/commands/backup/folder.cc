@@ -51,25 +51,26 @@ Result<void> BackupFolder::CheckBelongsTo(const std::string& cluster_id) const {
   if (owner == cluster_id) return {};
   if (!owner.empty()) {
     return Fail(Code::kConflict,
-                "{} has the backups of another cluster, {}: name another directory", root_.string(),
-                owner);
+                "{} contains backups of another cluster, {}: specify a different directory",
+                root_.string(), owner);
   }
   if (std::ranges::all_of(ListFolder(root_), IsInNewFolder)) return {};
-  return Fail(
-      Code::kConflict,
-      "{} has other files, and a backup needs a private directory: name a new one, such as {}",
-      root_.string(), (root_ / "shakenfist").string());
+  return Fail(Code::kConflict,
+              "{} contains other files, but backups need a dedicated directory: specify a new one, "
+              "such as {}",
+              root_.string(), (root_ / "shakenfist").string());
 }
 
 Result<StorageLock> BackupFolder::Begin(const Config& config, const std::string& cluster_id) const {
   const fs::path parent = (root_ / "..").lexically_normal();
   if (!Exists(parent))
-    return Fail(Code::kNotFound, "{} does not exist: mount its disk, or make it", parent.string());
+    return Fail(Code::kNotFound, "{} does not exist: mount its disk or create it", parent.string());
   TRY(CheckBelongsTo(cluster_id));
   TRY(MakeFolder(root_, Readable::kByOwner));
   auto lock = StorageLock::Take(root_);
   if (!lock && lock.error().code == Code::kConflict)
-    return Fail(Code::kConflict, "another backup writes to {}: wait for its end", root_.string());
+    return Fail(Code::kConflict, "another backup is writing to {}: wait for it to finish",
+                root_.string());
   if (!lock) return lock;
 
   OptionTexts options = SharedOptions(config);
@@ -178,8 +179,9 @@ Result<fs::path> BackupFolder::NewestBackup() const {
     const BackupStream file = TRY(OpenBackup(path));
     const auto head = BackupReader(file.get()).Begin();
     if (!head) {
-      return Fail(Code::kCorrupt, "{}: {}. Name another file in place of the directory",
-                  path.string(), head.error().message);
+      return Fail(Code::kCorrupt,
+                  "{}: {}. Specify a different backup file instead of the directory", path.string(),
+                  head.error().message);
     }
     clusters.insert(head->cluster_id);
     if (head->taken_at < newest_time) continue;
@@ -187,8 +189,8 @@ Result<fs::path> BackupFolder::NewestBackup() const {
     newest_time = head->taken_at;
   }
   if (clusters.size() == 1) return newest;
-  return Fail(Code::kNotFound, "{} has {}: name the file of a backup", root_.string(),
-              clusters.empty() ? "no file *.backup" : "backups of several clusters");
+  return Fail(Code::kNotFound, "{} contains {}: specify a backup file", root_.string(),
+              clusters.empty() ? "no *.backup files" : "backups of several clusters");
 }
 
 OptionTexts BackupFolder::Options(const std::string& cluster_id) const {

@@ -55,7 +55,7 @@ Result<void> ListSavedImages(const std::filesystem::path& directory) {
   const BackupFolder folder(directory);
   const BackupCatalog catalog = folder.ReadCatalog();
   if (catalog.backups.empty() && catalog.is_whole)
-    return Fail(Code::kNotFound, "{} has no file *.backup", directory.string());
+    return Fail(Code::kNotFound, "{} contains no *.backup files", directory.string());
   const DamagedFiles damaged = KnownDamage(folder);
   const auto path_of = [&](const Blob& blob) -> std::string {
     const auto saved = folder.Find(blob);
@@ -76,7 +76,8 @@ Result<void> ListSavedImages(const std::filesystem::path& directory) {
   }
   PrintAligned(rows);
   if (catalog.is_whole) return {};
-  return Fail(Code::kCorrupt, "the list lacks the files that only an unreadable backup names");
+  return Fail(Code::kCorrupt,
+              "the list omits files that are referenced only by an unreadable backup");
 }
 
 }  // namespace sf

@@ -35,7 +35,7 @@ Result<ClusterView> LocateNode(const Config& config, const NodeId& node) {
     identity.api_tls = seen.api_tls.value_or(!config.api_tls_cert.empty());
     return view;
   }
-  return Fail(Code::kUnavailable, "it does not answer");
+  return Fail(Code::kUnavailable, "not responding");
 }
 
 template <class T>

@@ -68,8 +68,8 @@ Result<void> PutAuthorityBack(const Config& config, store::Store& store, const B
   if (IsPresentAuthority(config, kept)) TRY(store.cluster.Set("authority", *kept));
   if (!IsPresentAuthority(config, store.cluster.Get("authority"))) {
     fmt::print(stderr,
-               "Warning: the backup has brought back an earlier certificate authority. When the "
-               "nodes run: sudo sf-node rotate-secrets --authority\n");
+               "Warning: the backup restored an earlier certificate authority. Once the nodes are "
+               "up, run: sudo sf-node rotate-secrets --authority\n");
   }
   return RemoveAll(KeptAuthorityPath(config));
 }
@@ -89,14 +89,15 @@ Result<void> RestoreDatabase(const Invocation& invocation) {
   const std::string older =
       has_deadlines ? TRY(store->nodes.OlderThan(store::kLostFoundSchema)) : "all";
   if (!older.empty()) {
-    fmt::print(stderr,
-               "Warning: these nodes had an older release at that time: {}. Such a release deletes "
-               "the disks of all newer instances. Upgrade each node before you start it.\n",
-               older);
+    fmt::print(
+        stderr,
+        "Warning: these nodes ran an older release at the time of the backup: {}. Such a release "
+        "deletes the disks of all newer instances. Upgrade each node before you start it.\n",
+        older);
   }
   if (!TRY(store->cluster.GetOrEmpty(store::kNotifications)).empty())
     fmt::print("Notifications are on. If this is a drill, first run here: sf-node notify --off\n");
-  fmt::print("The cluster {} is as it was at {}; schema version {}. Start its nodes.\n",
+  fmt::print("Restored cluster {} as of {} (schema version {}). Start its nodes.\n",
              head.cluster_id, head.taken_at, head.schema);
   return {};
 }

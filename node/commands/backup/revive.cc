@@ -39,8 +39,8 @@ Result<void> ClaimEmptyDatabase(const Config& config) {
   if (ReadWhole(RevivalMark(config)) == database) return {};
   if (TRY(store::HasTables(OpenStore(config)->database))) {
     return Fail(Code::kConflict,
-                "the database {} is not empty: name an empty one with --sql-url, or first run sudo "
-                "sf-node clear-host --all",
+                "the database {} is not empty: specify an empty one with --sql-url, or first run "
+                "sudo sf-node clear-host --all",
                 database);
   }
   return WriteWhole(RevivalMark(config), database, Readable::kByOwner, Durability::kLasting);
@@ -51,7 +51,7 @@ Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const 
   const auto saved = folder.Find(blob);
   // After an interruption, an image may lack its record.
   if ((blob.stored || !saved) && images::VerifyFile(place).value_or(false)) return {};
-  if (!saved) return Fail(Code::kNotFound, "it is not in {}", folder.root().string());
+  if (!saved) return Fail(Code::kNotFound, "missing from {}", folder.root().string());
   TRY(CopyChecked(SourceOfFile(saved->path), saved->sha256, place, Readable::kByAll));
   if (blob.stored) return {};
   const File file = TRY(File::OpenForReading(place));
@@ -80,7 +80,7 @@ Result<std::vector<Blob>> ReviveFiles(const Config& config, const Revival& reviv
     }
     const Error& error = done.error();
     if (error.code != Code::kNotFound && error.code != Code::kCorrupt)
-      return Fail(error.code, "{}. Fix that, and repeat this command", error.message);
+      return Fail(error.code, "{}. Fix the problem and rerun this command", error.message);
     fmt::print(stderr, "Not restored: {}: {}\n", file.name, error.message);
   }
   fmt::print("Files restored: {} of {}.\n", here.size(), revival.files.size());
@@ -105,7 +105,7 @@ Result<Revival> PlanRevival(const Invocation& invocation) {
   // The rebuild of such an instance would delete its disks.
   const fs::path instances = invocation.config.storage_path / "instances";
   if (!RecallSecrets(invocation.config) && !ListFolder(instances).empty())
-    return Fail(Code::kConflict, "{} has disks of instances: move them away first",
+    return Fail(Code::kConflict, "{} contains instance disks: move them elsewhere first",
                 instances.string());
   Revival revival;
   std::error_code unknown;
@@ -139,10 +139,10 @@ void PrintRevival(const Config& config, const Revival& revival) {
     bytes += file.blob.size;
   }
   fmt::print("  backup    {}, as of {}\n", revival.backup.string(), revival.head.taken_at);
-  fmt::print("  files     {} of {} are there, with {} MB\n", found, revival.files.size(),
-             bytes >> 20);
+  fmt::print("  files     {} of {} available ({} MB)\n", found, revival.files.size(), bytes >> 20);
   for (const auto& [name, value] : revival.options) fmt::print("  option    {}={}\n", name, value);
-  fmt::print("\nAll earlier nodes are deleted from the cluster. Their machines must stay off.\n\n");
+  fmt::print(
+      "\nAll previous nodes will be deleted from the cluster. Their machines must stay off.\n\n");
 }
 
 Result<std::size_t> Revive(const Config& config, const Revival& revival) {
@@ -158,17 +158,18 @@ Result<std::size_t> Revive(const Config& config, const Revival& revival) {
   const std::size_t without_disks = TRY(store::ForgetMachines(*store));
   TRY(RecordRevivedFiles(config, *store));
   TRY(FetchSecrets(config, *store));
-  fmt::print("The cluster {} is as it was at {}.\n", revival.head.cluster_id,
-             revival.head.taken_at);
+  fmt::print("Restored cluster {} as of {}.\n", revival.head.cluster_id, revival.head.taken_at);
   if (without_disks > 0) {
     fmt::print(
         "Instances that have lost their disks: {}. For each: sf instance restore NAME SNAPSHOT\n",
         without_disks);
   }
   fmt::print(
-      "The keys on the old machines still work. If others may get at those, run this before any "
-      "machine joins: sudo sf-node rotate-secrets --authority\n");
-  fmt::print("Notifications are not restored, so that a drill cannot feed the real heartbeat.\n");
+      "The keys on the old machines still work. If anyone else can access them, run this before "
+      "any machine joins: sudo sf-node rotate-secrets --authority\n");
+  fmt::print(
+      "Notifications are not restored, so that a drill cannot ping the production heartbeat "
+      "URL.\n");
   WarnOfOrphanedSchedule(config);
   TRY(RemoveAll(RevivalMark(config)));
   return revival.files.size() - restored;
@@ -197,7 +198,7 @@ Result<std::size_t> RestoreMissingFiles(const Config& config, Revival revival) {
 Result<void> CheckNotReviving(const Config& config) {
   if (!Exists(RevivalMark(config))) return {};
   return Fail(Code::kConflict,
-              "sf-node setup --from was interrupted on this machine: repeat it, or undo it with "
+              "sf-node setup --from was interrupted on this machine: rerun it, or undo it with "
               "sudo sf-node clear-host --all");
 }
 

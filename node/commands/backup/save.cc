@@ -137,7 +137,8 @@ void PrintUnsavedInstances(const std::vector<SavedInstance>& instances) {
   for (const SavedInstance& instance : instances) {
     if (!instance.is_in_group && !instance.has_snapshot) ++unsaved;
     if (instance.is_taking_snapshot)
-      fmt::print(stderr, "Warning: a snapshot of {} is under way, and is not in this backup.\n",
+      fmt::print(stderr,
+                 "Warning: a snapshot of {} is in progress and is not included in this backup.\n",
                  instance.name);
   }
   fmt::print("Instances outside groups without a snapshot: {}.\n", unsaved);
@@ -155,7 +156,7 @@ void PrintStalestSnapshot(const BackupContents& backup) {
   if (names_by_time.empty()) return;
   const auto& [time, name] = *names_by_time.begin();
   const std::chrono::seconds age(backup.taken_at - static_cast<std::time_t>(time));
-  fmt::print("Most days since an instance's last snapshot: {} ({}).\n",
+  fmt::print("Longest time since an instance's last snapshot, in days: {} ({}).\n",
              std::chrono::duration_cast<std::chrono::days>(age).count(), name);
 }
 
@@ -167,8 +168,8 @@ Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& reques
   const BackupCatalog catalog = folder.ReadCatalog();
   if (!catalog.is_whole) {
     // Nothing else tells which files it needs.
-    return Fail(Code::kCorrupt, "a backup is unreadable{}: replace or delete the file named above",
-                prunes ? ", so nothing is pruned" : "");
+    return Fail(Code::kCorrupt, "a backup is unreadable{}: replace or delete the file listed above",
+                prunes ? ", so nothing was pruned" : "");
   }
   if (!prunes) return {};
   const auto is_expired = [&](const BackupContents& backup) {
@@ -178,10 +179,11 @@ Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& reques
   const auto is_intact = [&](const Blob& blob) { return IsIntact(folder, damaged, blob); };
   const Retention kept = PlanRetention(catalog.backups, newest.instances, is_expired, is_intact);
   if (!kept.backups.contains(newest.path))
-    return Fail(Code::kUnavailable, "cannot list {}, so nothing is pruned", folder.root().string());
+    return Fail(Code::kUnavailable, "cannot list {}, so nothing was pruned",
+                folder.root().string());
   for (const SavedImage& snapshot : kept.last_snapshots) {
-    fmt::print("Kept: the snapshot {} of {}, because its disk {} has no newer one.\n",
-               snapshot.name, snapshot.owner, snapshot.device);
+    fmt::print("Kept snapshot {} of {}, because it is the newest one of disk {}.\n", snapshot.name,
+               snapshot.owner, snapshot.device);
   }
   const std::size_t pruned = TRY(folder.Prune(kept));
   fmt::print("Old files deleted: {}.\n", pruned);
@@ -213,13 +215,13 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   const BackupFolder folder(request.directory);
   const StorageLock lock = TRY(folder.Begin(config, cluster_id));
   if (IsSameDisk(folder.root(), "/") || IsSameDisk(folder.root(), config.storage_path)) {
-    fmt::print(stderr, "Warning: {} is on this node's own disk, so copy it elsewhere.\n",
+    fmt::print(stderr, "Warning: {} is on this node's own disk; copy it to another machine.\n",
                folder.root().string());
   }
   DamagedFiles damaged = TRY(VerifySavedFiles(folder, request.verify));
   for (const auto& path : damaged) fmt::print(stderr, "Damaged: {}\n", path.string());
   if (request.verify == VerifyScope::kAll)
-    fmt::print("Files verified: {}, of which {} damaged.\n", folder.Files().size(), damaged.size());
+    fmt::print("Files verified: {} ({} damaged).\n", folder.Files().size(), damaged.size());
 
   SpaceMaker space(folder, damaged, request.keep_days);
   const BackupHead head =
@@ -231,7 +233,7 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   saver.SaveAll(backup.files, space);
   backup.path = TRY(folder.Finish(head, /*by_timer=*/request.keep_days.has_value()));
   if (!damaged.empty()) damaged = TRY(VerifySavedFiles(folder, VerifyScope::kKnownDamage, damaged));
-  fmt::print("The cluster {} is saved in {}, as of {}. Files: {}, of which {} new.\n", cluster_id,
+  fmt::print("Backed up cluster {} to {} as of {}. Files: {} ({} new).\n", cluster_id,
              folder.root().string(), head.taken_at, backup.files.size() - saver.failed(),
              saver.copied());
   PrintUnsavedInstances(backup.instances);
@@ -239,10 +241,10 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   if (saver.failed() > 0) {
     // An earlier backup may have the only usable snapshot of an instance.
     return Fail(saver.retry_may_help() ? Code::kUnavailable : Code::kNotFound,
-                "the backup lacks {} of {} files{}: fix the causes above, or delete those images "
-                "and snapshots, and repeat it",
+                "the backup is missing {} of {} files{}: fix the errors above or delete those "
+                "images and snapshots, then rerun it",
                 saver.failed(), backup.files.size(),
-                request.prune || request.keep_days ? ", so nothing is pruned" : "");
+                request.prune || request.keep_days ? ", so nothing was pruned" : "");
   }
   TRY(store.cluster.Set(store::kSavedAt, std::to_string(backup.taken_at)));
   TRY(CheckAndPrune(folder, request, backup, damaged));

@@ -43,8 +43,8 @@ Result<void> CheckTimerHasSameOptions(const Invocation& invocation) {
       !given.contains("NODE_NAME") && !given.contains("STORAGE_PATH"))
     return {};
   return Fail(Code::kInvalid,
-              "the timer reads only {}: set SQL_URL, NODE_NAME and STORAGE_PATH there, and not by "
-              "flags or variables",
+              "the timer reads only {}: set SQL_URL, NODE_NAME and STORAGE_PATH there, not with "
+              "flags or environment variables",
               kDefaultConfigFile);
 }
 
@@ -85,7 +85,7 @@ Result<void> TryScheduledBackup(const Config& config) {
   const auto schedule = store::DecodeBackupSchedule(*setting);
   if (!schedule || schedule->node != config.node_name) {
     fmt::print("The daily backup {}.\n",
-               schedule ? "has moved to node " + schedule->node : "is off");
+               schedule ? "has moved to node " + schedule->node : "is disabled");
     return {};
   }
   if (!BackupFolder(schedule->directory).HasBackupSince(schedule->saved_at)) {
@@ -121,8 +121,8 @@ Result<void> EnableDailyBackup(const Invocation& invocation) {
   const std::string setting = EncodeBackupSchedule(schedule);
   TRY(store->cluster.Set(store::kBackupSchedule, setting));
   fmt::print(
-      "This node saves the cluster each night, and keeps {} days. To end that: sudo sf-node backup "
-      "--off\n",
+      "This node will back up the cluster nightly and keep backups for {} days. To disable: sudo "
+      "sf-node backup --off\n",
       schedule.keep_days);
   if (before && (before->node != schedule.node || before->directory != schedule.directory))
     fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
@@ -145,7 +145,7 @@ Result<void> DisableDailyBackup(const Config& config) {
   TRY(OpenStore(config)->cluster.Set(store::kBackupSchedule, ""));
   // A timer that stays on, as on another node, does nothing without the schedule.
   if (CheckCanChangeServices()) TRY(StopBackupTimer());
-  fmt::print("The daily backup is off. Its directory stays as it is.\n");
+  fmt::print("Disabled the daily backup. Existing backups are kept.\n");
   return {};
 }
 
@@ -161,8 +161,10 @@ void WarnOfOrphanedSchedule(const Config& config) {
   if (!schedule) return;
   const auto nodes = store->nodes.List();
   if (!nodes || std::ranges::count(*nodes, NodeId(schedule->node), &NodeRecord::name) > 0) return;
-  fmt::print("The daily backup has ended with node {}. On a node of the cluster, run: {}\n",
-             schedule->node, CommandToEnable(*schedule));
+  fmt::print(
+      "The daily backup has stopped, because node {} is no longer in the cluster. On a node of the "
+      "cluster, run: {}\n",
+      schedule->node, CommandToEnable(*schedule));
 }
 
 }  // namespace sf

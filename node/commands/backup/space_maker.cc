@@ -55,7 +55,7 @@ Result<bool> SpaceMaker::DeleteOldest() {
     for (const NeededFile& file : current_->files) kept.files.push_back(file.blob);
   }
   if (TRY(folder_.Prune(kept)) > 0)
-    fmt::print("Pruned for lack of space: {}\n", oldest->path.filename().string());
+    fmt::print("Pruned to free disk space: {}\n", oldest->path.filename().string());
   std::erase_if(backups, [&](const auto& backup) { return !kept.backups.contains(backup.path); });
   return true;
 }

@@ -46,21 +46,21 @@ Result<void> CloseDatabase(const Config& config) {
   TRY(CheckCanChangeServices());
   if (!IsOwnDatabase(config) || !HasDatabase(config))
     return Fail(Code::kConflict,
-                "run this on a machine with a copy of the database that sf-node setup has made");
+                "run this on a machine with a replica of the database that sf-node setup created");
   const auto store = OpenStore(config);
   TRY(store->nodes.CheckAllKnow(store::kPublicSchema));
   TRY(store->cluster.AddToList(store::kDatabaseClients, kAllNodes));
   fmt::print(
-      "Within 10 s, each copy admits only nodes. For others: sudo sf-node database admit "
-      "NETBLOCK\n");
+      "Within 10 s, all replicas will admit only nodes. To admit other hosts: sudo sf-node "
+      "database admit NETBLOCK\n");
   if (TRY(store->cluster.GetOrEmpty(store::kDatabaseAuthority)).empty()) {
     fmt::print(
-        "The database does not use TLS yet. Run sudo sf-node encrypt database, and then this "
-        "command again.\n");
+        "The database does not use TLS yet. Run sudo sf-node encrypt database, then rerun this "
+        "command.\n");
     return {};
   }
   TRY(RequireTls());
-  fmt::print("It refuses connections without TLS.\n");
+  fmt::print("The database now requires TLS.\n");
   return {};
 }
 
@@ -73,18 +73,19 @@ Result<void> ChangeDatabaseClients(const Invocation& invocation) {
   const std::string list = TRY(store->cluster.GetOrEmpty(store::kDatabaseClients));
   if (list.empty())
     return Fail(Code::kConflict,
-                "the database is open to all; sudo sf-node database close changes that");
+                "the database is open to all hosts: run sudo sf-node database close first");
   if (invocation.command == Command::kAdmitToDatabase) {
     TRY(store->cluster.AddToList(store::kDatabaseClients, ToString(netblock)));
-    fmt::print("Within 10 s, each copy admits {}.\n", ToString(netblock));
+    fmt::print("Within 10 s, all replicas will admit {}.\n", ToString(netblock));
     return {};
   }
   if (!ParseDatabaseClients(list).contains(netblock))
-    return Fail(Code::kNotFound, "{} is not in the list, which is: {}", ToString(netblock), list);
+    return Fail(Code::kNotFound, "{} is not in the list of admitted clients ({})",
+                ToString(netblock), list);
   TRY(store->cluster.RemoveFromList(store::kDatabaseClients, ToString(netblock)));
   if (netblock.size() == 1)
     TRY(store->cluster.RemoveFromList(store::kDatabaseClients, ToString(netblock.network())));
-  fmt::print("Within 10 s, no copy takes new connections from {}, except from nodes.\n",
+  fmt::print("Within 10 s, all replicas will refuse new connections from {}, except from nodes.\n",
              ToString(netblock));
   return {};
 }
@@ -104,14 +105,16 @@ void AwaitAdmission(const Config& config) {
     if (std::chrono::steady_clock::now() > deadline) break;
     std::this_thread::sleep_for(200ms);
   }
-  fmt::print("The database does not answer at {}. A copy admits this machine when its node runs.\n",
-             ToText(waiting));
+  fmt::print(
+      "The database is not responding at {}. A replica admits this machine once the replica's node "
+      "is running.\n",
+      ToText(waiting));
 }
 
 std::string DescribeDatabaseClients(const Config& config) {
   const auto list = ReadWhole(DatabaseClientsPath(config));
   if (!list)
-    return "The database takes connections from anywhere; to close it: sudo sf-node database "
+    return "The database accepts connections from anywhere; to close it: sudo sf-node database "
            "close\n";
   std::vector<std::string> clients;
   for (const Netblock& client : ParseDatabaseClients(*list))

@@ -47,7 +47,7 @@ Copy Ask(const Config& config, const std::string& ip, const std::string& authori
       "SHOW GLOBAL STATUS WHERE variable_name IN ('wsrep_ready', 'wsrep_cluster_status',"
       " 'wsrep_cluster_state_uuid', 'wsrep_last_committed', 'wsrep_local_state',"
       " 'wsrep_desync_count')");
-  if (!rows) return {ip, false, "does not answer"};
+  if (!rows) return {ip, false, "not responding"};
   std::map<std::string, std::string> found;
   for (const store::Row& row : *rows) found[row.Text(0)] = row.Text(1);
   Copy copy;
@@ -58,9 +58,9 @@ Copy Ask(const Config& config, const std::string& ip, const std::string& authori
   const bool is_desynced = store::Row({found["wsrep_desync_count"]}).Integer(0) > 0;
   copy.synced = copy.ready && found["wsrep_local_state"] == "4" && !is_desynced;
   copy.state = copy.synced                                  ? "ready"
-               : found["wsrep_cluster_status"] != "Primary" ? "cut off from the majority"
+               : found["wsrep_cluster_status"] != "Primary" ? "no quorum"
                : is_desynced                                ? "desynced"
-                                                            : "catches up";
+                                                            : "catching up";
   return copy;
 }
 
@@ -82,9 +82,9 @@ void AskWaiting(std::vector<Copy>& copies) {
     if (copy.at) continue;
     const auto peers = AskDatabasePeers({copy.ip});
     if (peers && peers->front().state == ReplicaState::kNoPosition)
-      copy.state = "needs its disk fixed";
+      copy.state = "disk needs repair";
     if (!peers || !peers->front().stopped_at) continue;
-    copy.state = others_run ? "waits; its log says why" : "waits for the others";
+    copy.state = others_run ? "waiting; see its log" : "waiting for the others";
     copy.at = peers->front().stopped_at;
   }
 }
@@ -105,26 +105,29 @@ std::string ToTable(const std::vector<Copy>& copies) {
 
 Result<void> CheckHasCopies(const Config& config) {
   if (IsOwnDatabase(config)) return {};
-  return Fail(Code::kConflict, "sf-node setup did not make the database of this cluster ({})",
+  return Fail(Code::kConflict, "this cluster's database is not managed by sf-node ({})",
               config.sql.hosts.empty() ? "SQL_URL is not set" : WithoutPassword(config.sql));
 }
 
 /// Of copies with the same changes only one may go on, because two people may try that at once.
 Result<void> CheckMayGoOnAlone(const Config& config, const std::vector<Copy>& copies) {
   if (std::ranges::any_of(copies, &Copy::ready))
-    return Fail(Code::kConflict, "the database works: nothing was changed");
+    return Fail(Code::kConflict,
+                "the database is available and needs no recovery; nothing was changed");
   const auto own = std::ranges::find(copies, config.node_ip, &Copy::ip);
-  if (own == copies.end()) return Fail(Code::kConflict, "this machine has lost its place");
+  if (own == copies.end())
+    return Fail(Code::kConflict, "this machine is no longer one of the database replicas");
   if (!own->at || !Exists(TRY(LocalCopy::Read()).folder / "ibdata1")) {
     return Fail(Code::kUnavailable,
-                "the database does not start here: see journalctl -u sf-database");
+                "the database fails to start on this machine: see journalctl -u sf-database");
   }
   for (auto other = copies.begin(); other != copies.end(); ++other) {
     if (!other->at) continue;
     if (IsBehind(*own->at, *other->at))
-      return Fail(Code::kConflict, "{} has later changes: run this there", other->ip);
+      return Fail(Code::kConflict, "{} has newer changes: run this command there", other->ip);
     if (other < own && own->change() >= 0 && ToText(*other->at) == ToText(*own->at)) {
-      return Fail(Code::kConflict, "{} has the same changes, and comes first: run this there",
+      return Fail(Code::kConflict,
+                  "{} has the same changes and takes precedence: run this command there",
                   other->ip);
     }
   }
@@ -146,7 +149,7 @@ Result<void> ShowDatabase(const Config& config) {
   fmt::print(stderr, "{}", DescribeDatabaseClients(config));
   const auto ready = std::ranges::count_if(copies, &Copy::synced);
   if (ready == static_cast<std::ptrdiff_t>(copies.size())) return {};
-  return Fail(Code::kUnavailable, "{} of {} copies are ready", ready, copies.size());
+  return Fail(Code::kUnavailable, "{} of {} replicas ready", ready, copies.size());
 }
 
 Result<void> AddDatabaseCopy(const Config& config) {
@@ -157,10 +160,11 @@ Result<void> AddDatabaseCopy(const Config& config) {
   if (!HasDatabase(config) && copies.size() >= kDatabaseCopies) {
     const auto lost = std::ranges::find(copies, -1, &Copy::change);
     if (lost == copies.end()) {
-      return Fail(Code::kConflict, "there are {} copies already, and all answer", copies.size());
+      return Fail(Code::kConflict, "the database already has {} replicas, and all are responding",
+                  copies.size());
     }
     TRY(store->cluster.RemoveDatabaseHost(lost->ip));
-    fmt::print("This machine takes the place of {}, which does not answer.\n", lost->ip);
+    fmt::print("This machine replaces replica {}, which is not responding.\n", lost->ip);
   }
   TRY(CopyDatabase(config, *store));
   return ShowDatabase(config);
@@ -169,9 +173,9 @@ Result<void> AddDatabaseCopy(const Config& config) {
 Result<void> EncryptDatabase(const Config& config) {
   TRY(CheckCanChangeServices());
   if (!IsOwnDatabase(config) || !HasDatabase(config)) {
-    return Fail(Code::kConflict,
-                "run this on a machine with a copy of the database; for a server of your own, set "
-                "SQL_TLS_CA");
+    return Fail(
+        Code::kConflict,
+        "run this on a machine with a database replica; for an external database, set SQL_TLS_CA");
   }
   const auto store = OpenStore(config);
   TRY(store->nodes.CheckAllKnow(store::kEncryptionSchema));
@@ -182,7 +186,7 @@ Result<void> EncryptDatabase(const Config& config) {
     return !Exists(kDatabaseIdentity) || !Ask(config, ip, kDatabaseIdentity).at;
   };
   if (is_plain(config.node_ip)) {
-    fmt::print("The copy on this machine starts again.\n");
+    fmt::print("Restarting the replica on this machine.\n");
     TRY(StartOwnDatabase(config));
     TRY(RestartOwnDatabase());
   }
@@ -191,13 +195,13 @@ Result<void> EncryptDatabase(const Config& config) {
     if (is_plain(copy.ip)) plain.push_back(copy.ip);
   }
   if (!plain.empty()) {
-    fmt::print("Now run this command on {}. The nodes switch after the last copy.\n",
+    fmt::print("Now run this command on {}. The nodes switch to TLS after the last replica.\n",
                fmt::join(plain, ", then on "));
     return {};
   }
   TRY(TrustDatabase(config,
                     TRY(store->cluster.GetOrMake(store::kDatabaseAuthority, TRY(OwnAuthority())))));
-  fmt::print("All nodes use verified TLS to the database within 10 s.\n");
+  fmt::print("All nodes will use verified TLS to the database within 10 s.\n");
   return {};
 }
 
@@ -207,7 +211,7 @@ Result<void> RecoverDatabase(const Invocation& invocation) {
   TRY(CheckHasCopies(config));
   TRY(CheckReplicaAddress());
   if (!HasDatabase(config)) {
-    return Fail(Code::kConflict, "this machine has no copy of the database: run this on one of {}",
+    return Fail(Code::kConflict, "this machine has no database replica: run this on one of {}",
                 ToText(config.sql.hosts));
   }
   auto copies = AskAll(config);
@@ -217,16 +221,17 @@ Result<void> RecoverDatabase(const Invocation& invocation) {
   const auto& own = std::ranges::find(copies, config.node_ip, &Copy::ip)->at;
   for (const Copy& copy : copies) {
     if (copy.at && (copy.at->history == own->history || IsBehind(*copy.at, *own))) continue;
-    fmt::print("{} {}. Changes that only it has will be lost.\n", copy.ip,
-               copy.at ? "has another history" : copy.state);
+    fmt::print("{}: {}. Changes that exist only on that replica will be lost.\n", copy.ip,
+               copy.at ? "history has diverged" : copy.state);
   }
   if (!invocation.yes) {
-    fmt::print("Go on without it? [y/N] ");
+    fmt::print("Continue without it? [y/N] ");
     std::fflush(stdout);
     std::string answer;
     std::getline(std::cin, answer);
     if (!answer.starts_with('y') && !answer.starts_with('Y')) {
-      return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
+      return Fail(Code::kConflict,
+                  "aborted, nothing was changed; pass --yes to skip the confirmation");
     }
     copies = AskAll(config);
     AskWaiting(copies);
@@ -244,13 +249,13 @@ void OfferDatabaseCopy(const Config& config) {
   const std::size_t copies = hosts->size() + 1;
   if (copies > kDatabaseCopies) return;
   if (const auto copied = CopyDatabase(config, *store); !copied) {
-    fmt::print("This machine has no copy of the database: {}\n", copied.error().message);
+    fmt::print("This machine has no database replica: {}\n", copied.error().message);
     return;
   }
-  fmt::print("This machine has copy {} of the database. {}\n", copies,
-             copies == 2 ? "If the first machine is lost, run sudo sf-node database recover here;"
-                           " with a third machine, nobody has to."
-                         : "The database goes on without any one machine.");
+  fmt::print("This machine has replica {} of the database. {}\n", copies,
+             copies == 2 ? "If the first machine is lost, run sudo sf-node database recover here; "
+                           "with a third machine, failover is automatic."
+                         : "The database survives the loss of any one machine.");
 }
 
 }  // namespace sf

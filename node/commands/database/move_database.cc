@@ -22,8 +22,7 @@ Result<void> CheckCanMove(const Config& config, store::Store& store) {
   TRY(RecallSecrets(config));
   if (IsOwnDatabase(config)) {
     return Fail(Code::kConflict,
-                "the database is on nodes of the cluster already: see sf-node"
-                " database");
+                "the database already runs on the cluster's nodes: see sf-node database");
   }
   const auto known = store.nodes.CheckAllKnow(store::kMoveSchema);
   // An interrupted move has set the tables aside.
@@ -53,7 +52,7 @@ Result<void> MoveRows(const Config& from, store::Store& old, const Config& to) {
   if (done) return {};
   const auto back = store::PutTablesBack(old.database);
   return back ? done
-              : Fail(done.error().code, "{}. The tables keep the names that begin with {}: {}",
+              : Fail(done.error().code, "{}. The tables still have the prefix {}: {}",
                      done.error().message, store::kAside, back.error().message);
 }
 
@@ -75,9 +74,9 @@ Result<void> MoveDatabase(const Invocation& invocation) {
   }
   TRY(MakeNode(here, {{"SQL_URL", ToText(here.sql)}}, invocation));
   fmt::print(
-      "The database is on this machine now. The other nodes follow within seconds. No node"
-      " uses {} any more.\n"
-      "For copies, run sudo sf-node database add on two other nodes.\n",
+      "Moved the database to this machine. The other nodes will switch within seconds. No node "
+      "uses {} any more.\n"
+      "To add replicas, run sudo sf-node database add on two other nodes.\n",
       WithoutPassword(config.sql));
   return {};
 }

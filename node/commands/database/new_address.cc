@@ -68,7 +68,7 @@ Result<void> AwaitNewRegistration(const Config& config, store::Store& store) {
   }
   return Fail(Code::kUnavailable,
               "this node cannot register with the other replicas of the database: check them there "
-              "with sudo sf-node database, and repeat this command");
+              "with sudo sf-node database, then rerun this command");
 }
 
 /// The others have committed a change before the files here are deleted, so they have all data.
@@ -87,8 +87,8 @@ Result<void> CheckReplicaAddress() {
   const auto copy = LocalCopy::Read();
   if (!copy || !IpAddress::Parse(copy->ip) || IsOwnAddress(copy->ip)) return {};
   return Fail(Code::kNotReady,
-              "the database cannot listen on {}, because this machine lacks that address. If it "
-              "has a new one for good, run sudo sf-node setup",
+              "the database cannot listen on {}, because this machine does not have that address. "
+              "If its address has changed permanently, run sudo sf-node setup",
               copy->ip);
 }
 
@@ -100,7 +100,7 @@ Result<void> FollowNewAddress(Config& config, OptionTexts& options,
   if (!unfinished && !copy->IsListed()) return {};  // Another machine has taken its place.
   const std::string old = unfinished.value_or(copy->ip);
   const bool is_only = copy->Hosts().size() == 1;
-  fmt::print("The database on this machine moves from {} to {}.\n", old, config.node_ip);
+  fmt::print("Moving the database on this machine from {} to {}.\n", old, config.node_ip);
   if (is_only) {
     config.sql.hosts = {{config.node_ip, store::kOwnDatabasePort}};
     options["SQL_URL"] = ToText(config.sql);

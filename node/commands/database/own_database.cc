@@ -118,7 +118,8 @@ Result<void> Install(const Config& config) {
       kInstallLimits);
   fs::remove(statements, ignored);
   if (!installed) {
-    return Fail(installed.error().code, "cannot make a database (package mariadb-server-core): {}",
+    return Fail(installed.error().code,
+                "cannot create the database (package mariadb-server-core): {}",
                 installed.error().message);
   }
   return ReplaceFile(partial, FolderOf(config));
@@ -150,7 +151,8 @@ Result<void> CheckVersion(store::Store& store) {
   const std::string theirs = series(there.at(0).Text(0));
   const std::string ours = series(here->substr(std::min(here->find(" Ver "), here->size())));
   if (theirs == ours) return {};
-  return Fail(Code::kConflict, "MariaDB is {} here, and {} there", ours, theirs);
+  return Fail(Code::kConflict, "MariaDB version mismatch: this machine has {}, the cluster has {}",
+              ours, theirs);
 }
 
 /// The service counts as started at once, so that it holds up no boot. This waits for the server,
@@ -162,11 +164,11 @@ Result<void> StartService(UnitAction action) {
   const int before = TRY(CountRestarts(kService));
   for (int polls = 1; !AskLocalCopy("SELECT 1 FROM mysql.db LIMIT 1"); ++polls) {
     if (TRY(CountRestarts(kService)) >= before + kFailures) {
-      return Fail(Code::kUnavailable, "the database does not start: see journalctl -u {}",
+      return Fail(Code::kUnavailable, "the database failed to start: see journalctl -u {}",
                   kService);
     }
     if (polls == kPollsUntilNotice)
-      fmt::print(stderr, "Still waiting for the database: journalctl -u {} says why.\n", kService);
+      fmt::print(stderr, "Still waiting for the database; see journalctl -u {}.\n", kService);
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
   return {};
@@ -187,8 +189,8 @@ bool HasOwnDatabase(const Config& config) {
 Result<SqlUrl> PlanOwnDatabase(const Config& config) {
   if (fs::exists(FolderOf(config))) {
     return Fail(Code::kConflict,
-                "{} has the database of a cluster, and SQL_URL does not name it: set SQL_URL to it,"
-                " or remove the directory",
+                "{} contains a cluster's database, but SQL_URL does not point to it: set SQL_URL, "
+                "or remove the directory",
                 FolderOf(config).string());
   }
   TRY(WriteWhole(kDatabaseSettings, SettingsText(config), Readable::kByAll, Durability::kLasting));
@@ -236,7 +238,7 @@ Result<void> CopyDatabase(const Config& config, store::Store& store) {
   std::error_code error;
   if (!fs::create_directory(FolderOf(config), error)) {
     return Fail(Code::kConflict, "{} {}", FolderOf(config).string(),
-                error ? "cannot be made: " + error.message() : "is there already: remove it");
+                error ? "cannot be created: " + error.message() : "already exists: remove it");
   }
   TRY(GiveToService(FolderOf(config)));
   TRY(WriteIdentity(TRY(store.cluster.Get(kIdentitySetting))));

@@ -102,7 +102,7 @@ std::string DescribeWait(const std::string& ip, const DatabasePosition& position
     if (peer.state == ReplicaState::kNoPosition)
       return peer.ip + " cannot find its last change, which may be the newest";
     if (!peer.stopped_at) {
-      parts.push_back(peer.ip + " does not answer");
+      parts.push_back(peer.ip + " is not responding");
       continue;
     }
     std::vector<DatabasePeer> its_peers = peers;

@@ -150,7 +150,7 @@ Result<void> ReplicaWatcher::FollowGalera(const Result<void>& space) {
                               : ReplicaState::kBehind);
   if (status && value("wsrep_cluster_status") != "Primary") {
     if (Clock::now() - had_quorum_ <= kAloneFor) return {};
-    return Fail(Code::kUnavailable, "it is cut off from the majority");
+    return Fail(Code::kUnavailable, "it has lost quorum");
   }
   had_quorum_ = Clock::now();
   if (!was_ready_ && AskLocalCopy("DO 1")) {
@@ -235,7 +235,7 @@ void WatchServer(const LocalCopy& copy, bool joins, const std::string& ended) {
                      Readable::kByOwner, Durability::kLasting));
     }
     if (!copy.has_galera) UpgradeTables(copy);
-    ReportProblem("this copy of the database stops, because " + watcher.Run());
+    ReportProblem("this database replica is stopping, because " + watcher.Run());
     ::kill(server, SIGTERM);
     std::this_thread::sleep_for(kEndsWithin);
   } else {

@@ -13,10 +13,10 @@ namespace {
 Result<void> CheckMayDeleteNamespace(const Context& context, const Caller& caller,
                                      const NamespaceId& name) {
   if (!caller.MayCreateNamespaces())
-    return Fail(Code::kUnauthorized, "only the namespace system may do this");
+    return Fail(Code::kUnauthorized, "only the system namespace may do this");
   TRY(CheckMayChangeKeys(caller, TRY(FindGovernedNamespace(context, caller, name.value))));
   if (name == kSystemNamespace)
-    return Fail(Code::kForbidden, "the namespace system cannot be deleted");
+    return Fail(Code::kForbidden, "the system namespace cannot be deleted");
   return {};
 }
 
@@ -27,7 +27,7 @@ Result<std::vector<NamespaceId>> ChildrenToClean(const Context& context, const N
   if (request.children || children.empty()) return std::vector(children.begin(), children.end());
   return Fail(
       Code::kInvalid,
-      "namespace {} still has children; delete them first, or add children (sf: --children)", name);
+      "namespace {} still has children; delete them first, or set children (sf: --children)", name);
 }
 
 void Append(std::vector<std::string>& all, const std::vector<std::string>& more) {
@@ -39,11 +39,11 @@ void Append(std::vector<std::string>& all, const std::vector<std::string>& more)
 Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request) {
   if (request.confirm != true) {
     return Fail(Code::kInvalid,
-                "this deletes everything of its kind in the namespace, so it needs confirm (sf: "
-                "--confirm)");
+                "this deletes all objects of this type in the namespace, so it requires confirm "
+                "(sf: --confirm)");
   }
   if (!request.name_space && !caller.DefaultScope())
-    return Fail(Code::kInvalid, "an administrator must name the namespace to delete in");
+    return Fail(Code::kInvalid, "an administrator must specify the namespace to delete from");
   NamespaceId name(request.name_space.value_or(caller.name_space.value));
   if (!caller.Owns(name)) return Fail(Code::kUnauthorized, "namespace {:.63} is not yours", name);
   return name;

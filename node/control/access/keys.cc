@@ -33,15 +33,15 @@ Result<std::optional<std::int64_t>> EndOfKey(const KeyRights& rights) {
   const std::int64_t now = EpochNow();
   if (rights.expiry.is_null())
     return rights.expires_in ? std::optional(now + *rights.expires_in) : std::nullopt;
-  if (rights.expires_in)
-    return WrongField("expiry", "and expires_in are both given; send only one of them");
+  if (rights.expires_in) return WrongField("expiry", "cannot be combined with expires_in");
   if (!rights.expiry.is_number())
     return WrongField("expiry", "is not a number of seconds since 1970");
   const double end = std::floor(rights.expiry.get<double>());
   if (end <= static_cast<double>(now))
-    return WrongField("expiry", "is in the past; give a later time, in seconds since 1970");
+    return WrongField("expiry", "is in the past; expected a future time, in seconds since 1970");
   if (end > static_cast<double>(now + kLongestKeySeconds))
-    return WrongField("expiry", "is more than ten years away; give it in seconds since 1970");
+    return WrongField("expiry",
+                      "is more than ten years in the future; expected seconds since 1970");
   return std::optional(static_cast<std::int64_t>(end));
 }
 
@@ -62,8 +62,8 @@ Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space) {
 Result<void> CheckHasFullKey(const Caller& caller) {
   if (!caller.HasLesserKey()) return {};
   return Fail(Code::kForbidden,
-              "the key {} expires, so it can neither make nor delete keys{}, nor change trust",
-              caller.key_name, caller.has_budget ? " except in children" : "");
+              "key {} has an expiry time, so it cannot change trust, or create or delete keys{}",
+              caller.key_name, caller.has_budget ? " except in child namespaces" : "");
 }
 
 Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
@@ -77,7 +77,7 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
     return Fail(Code::kInvalid, "key_name must be 1 to 63 letters, digits, '.', '-' and '_'");
   if (secret.empty()) return Fail(Code::kInvalid, "key is an empty line");
   if (secret.size() > kLongestSecret)
-    return Fail(Code::kInvalid, "key has more than {} bytes", kLongestSecret);
+    return Fail(Code::kInvalid, "key is longer than {} bytes", kLongestSecret);
   if (IsGiven(request.body, "scopes"))
     return WrongField("scopes", "is not supported; use read_only to restrict a key");
 
@@ -87,15 +87,15 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
   key.read_only = wanted.read_only.value_or(before.read_only);
   key.expires_at = TRY(EndOfKey(wanted)).value_or(before.expires_at);
   if (key.expires_at != 0 && key.expires_at <= EpochNow()) {
-    return Fail(
-        Code::kInvalid,
-        "key {} has expired: give the new one a time with expires_in, or delete the key first",
-        name);
+    return Fail(Code::kInvalid,
+                "key {} has expired: set a new lifetime with expires_in, or delete the key first",
+                name);
   }
   if (const std::int64_t latest = request.caller.key_expires_at; latest != 0) {
     if (key.expires_at == 0 || key.expires_at > latest) {
       key.expires_at = latest;
-      request.warnings.push_back(fmt::format("key {} expires together with your own", name));
+      request.warnings.push_back(
+          fmt::format("key {} will expire at the same time as your own key", name));
     }
   }
   // Older nodes do not know lesser keys, and would refuse their owners.

@@ -34,7 +34,8 @@ void WarnIfNamedLikeChild(const Context& context, const Request& request, const 
   for (const auto& [parent, children] : rows->children) {
     if (name.starts_with(parent.value + ".") && !children.contains(NamespaceId(name))) {
       request.warnings.push_back(
-          fmt::format("{} is no child of {}; that needs parent (sf: --parent)", name, parent));
+          fmt::format("{} is not a child of {}; to create a child, specify parent (sf: --parent)",
+                      name, parent));
     }
   }
 }
@@ -59,7 +60,7 @@ Result<NamespaceId> ChooseParent(const Context& context, const Request& request,
 }
 
 tl::unexpected<Error> NameInUse(const NamespaceId& name) {
-  return Because(Reason::kNameInUse, Fail(Code::kConflict, "namespace {} exists already", name));
+  return Because(Reason::kNameInUse, Fail(Code::kConflict, "namespace {} already exists", name));
 }
 
 /// Returns false if it exists already, and has the parent that was asked for.
@@ -97,7 +98,7 @@ Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespac
     return all.contains("devices") ? std::optional(all.at("devices")) : std::nullopt;
   };
   if (!caller.IsAdmin() && devices_in(limits) != devices_in(space.limits))
-    return Fail(Code::kForbidden, "only the namespace system may set a limit for devices");
+    return Fail(Code::kForbidden, "only the system namespace may set a limit for devices");
   if (!limits.empty()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   if (limits.contains("devices")) TRY(context.store.nodes.CheckAllKnow(store::kDeviceSchema));
   return context.store.namespaces.SetLimits(space.name, limits);
@@ -113,10 +114,10 @@ Result<void> SetFirstLimits(Context& context, const Request& request, const Name
     if (!given.contains(resource)) missing.push_back(resource);
   }
   if (missing.empty()) return {};
-  request.warnings.push_back(fmt::format(
-      "{0} has a limit of 0 for {1}, because the budget of {2} needs one; raise it with: sf "
-      "namespace limit {0}",
-      space.name, fmt::join(missing, ", "), space.parent));
+  request.warnings.push_back(
+      fmt::format("{0} has a limit of 0 for {1}, because the budget of {2} requires a limit; raise "
+                  "it with: sf namespace limit {0}",
+                  space.name, fmt::join(missing, ", "), space.parent));
   return {};
 }
 
@@ -168,7 +169,7 @@ Result<Namespace> CreateNamespace(Context& context, const Request& request,
     request.Ignores({"key", "read_only", "expires_in", "expiry"}, "without key_name");
   }
   if (!TRY(MakeNamespace(context, request.caller, fresh, key)))
-    request.Ignores({"key_name"}, "because the namespace exists already");
+    request.Ignores({"key_name"}, "because the namespace already exists");
   return context.store.namespaces.Find(fresh.name);
 }
 
@@ -201,7 +202,7 @@ Result<void> SetLimits(Context& context, const Request& request, const std::stri
 
 Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann::json& changes) {
   if (name == kSystemNamespace)
-    return Fail(Code::kConflict, "the namespace system manages all others, and needs no budget");
+    return Fail(Code::kConflict, "the system namespace manages all others, and needs no budget");
   return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     const Namespace space = TRY(within.store.namespaces.Lock(name));
     const Limits budget = TRY(WithChanges<BudgetRequest>(space.budget, changes));
@@ -228,7 +229,7 @@ Result<void> AddTrust(Context& context, const Caller& caller, const Namespace& s
   TRY(CheckHasFullKey(caller));
   // A namespace that manages system administers the cluster.
   if (space.name == kSystemNamespace)
-    return Fail(Code::kForbidden, "the namespace system trusts nobody else");
+    return Fail(Code::kForbidden, "the system namespace cannot trust other namespaces");
   if (other == kSystemNamespace || other == space.name || other == space.parent) return {};
   return context.store.namespaces.Trust(space.name, other, caller.AsGrantor());
 }
@@ -236,7 +237,8 @@ Result<void> AddTrust(Context& context, const Caller& caller, const Namespace& s
 Result<void> EndTrust(Context& context, const Caller& caller, const Namespace& space,
                       const NamespaceId& other) {
   TRY(CheckHasFullKey(caller));
-  if (other == kSystemNamespace) return Fail(Code::kForbidden, "every namespace trusts system");
+  if (other == kSystemNamespace)
+    return Fail(Code::kForbidden, "trust in the system namespace cannot be removed");
   if (other == space.parent)
     return Fail(Code::kForbidden, "{} is the parent of {}, and always manages it", other,
                 space.name);

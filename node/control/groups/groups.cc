@@ -33,7 +33,7 @@ using nlohmann::json;
 Result<void> SetHealthCheck(const std::optional<std::string>& ready, Group& group) {
   if (!ready) return {};
   if (ready != kReadyWhenCreated && ready != "agent" && !ReadyPort(*ready)) {
-    return WrongField("ready", "is neither created, agent nor tcp/PORT");
+    return WrongField("ready", "must be created, agent or tcp/PORT");
   }
   group.ready = *ready;
   group.ready_by = "owner";
@@ -46,7 +46,8 @@ Result<void> MergeMemberFields(const json& given, json& wanted) {
   if (IsGiven(given, "placed_on")) {
     return InField(
         "instance.placed_on",
-        Fail(Code::kInvalid, "placed_on is not for groups: their members are spread over nodes"));
+        Fail(Code::kInvalid,
+             "placed_on is not supported for groups: their members are spread across nodes"));
   }
   static const json known = ToApi(MemberCreate());
   for (const auto& field : given.items()) {
@@ -65,7 +66,7 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   const auto& interfaces = member->spec.interfaces;
   const bool chosen = IsGiven(body, "ready") || IsGiven(body, "instance");
   if (chosen && group.ready == "agent" && !HasAgentChannel(member->spec.side_channels)) {
-    return WrongField("ready", "is agent, but side_channels lacks sf-agent");
+    return WrongField("ready", "is agent, but side_channels does not include sf-agent");
   }
   if (chosen && ReadyPort(group.ready) &&
       std::ranges::none_of(interfaces, &InterfaceSpec::with_address)) {
@@ -75,14 +76,13 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   for (const InterfaceSpec& spec : interfaces) {
     if (spec.open_ports)
       return WrongField("instance.network",
-                        "has open_ports, which groups do not have; publish ports instead");
+                        "has open_ports, which groups do not support; publish ports instead");
     if (group.keep + (group.surge ? 1 : 0) <= 1 || (spec.address.empty() && spec.mac.empty()))
       continue;
-    return InField(
-        "instance.network",
-        Fail(
-            Code::kInvalid,
-            "only a group of one instance can name its address; others get one each, and keep it"));
+    return InField("instance.network",
+                   Fail(Code::kInvalid,
+                        "only a group of one instance can specify an address; in other groups, "
+                        "each member is assigned one and keeps it"));
   }
   return member;
 }
@@ -114,7 +114,7 @@ Result<void> AdmitNewRequest(Context& context, const Request& request,
   if (std::ranges::any_of(described->disks, is_from_url)) return RefreshImages(context, *described);
   const auto usable = Successor::Admit(context, *described);
   if (!usable && usable.error().code == Code::kInvalid)
-    request.warnings.push_back("the group cannot make members: " + usable.error().message);
+    request.warnings.push_back("the group cannot create members: " + usable.error().message);
   return {};
 }
 
@@ -137,7 +137,7 @@ Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
     const PortCreate& port = asked.ports[i];
     if (std::ranges::count(group.published, port.published()) > 0) continue;
     if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
-      return WrongField(fmt::format("ports[{}]", i), "names port {} again", port.port);
+      return WrongField(fmt::format("ports[{}]", i), "repeats port {}", port.port);
     }
     group.published.push_back(port.published());
   }
@@ -190,9 +190,9 @@ void WarnOfDropped(const Instance& before, const Instance& after,
   }
   if (dropped.empty()) return;
   warnings.push_back(
-      fmt::format("the members lose what the request leaves out: {:.500}{}",
+      fmt::format("the members will lose settings that the request omits: {:.500}{}",
                   fmt::to_string(fmt::join(dropped, ", ")),
-                  drops_disks ? "; image (sf: --image) changes only the image" : ""));
+                  drops_disks ? "; to change only the image, use image (sf: --image)" : ""));
 }
 
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
@@ -201,7 +201,8 @@ Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   } else if (edit == GroupEdit::kSet) {
     TRY(ReadSomeFields(body, group));
   } else if (group.previous.is_null()) {
-    return Fail(Code::kConflict, "group {} has no earlier request that was complete", group.name);
+    return Fail(Code::kConflict, "group {} has no previous completed rollout to revert to",
+                group.name);
   } else {
     group.wanted = std::exchange(group.previous, json());
     group.completed = MarkOf(group.wanted);
@@ -320,7 +321,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
   RowChange row{.edit = {}, .names = ImageNames::kSameWordsSameImage, .renews_stale_members = true};
   row.edit = [&](Group& group) -> Result<void> {
     if (group.wanted != is.wanted)
-      return Fail(Code::kNotReady, "group {} was changed at the same time; try again", group.name);
+      return Fail(Code::kNotReady, "group {} was modified concurrently; try again", group.name);
     group.keep = wanted.keep;
     group.surge = wanted.surge;
     if (wanted.ready != is.ready) {
@@ -393,7 +394,7 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
   row.edit = [&](Group& present) -> Result<void> {
     TRY(ApplyEdit(edit, body, present));
     if (keeps_request || edit == GroupEdit::kRoll || present.wanted == preview.wanted) return {};
-    return Fail(Code::kNotReady, "group {} was changed at the same time; try again", present.name);
+    return Fail(Code::kNotReady, "group {} was modified concurrently; try again", present.name);
   };
   if (keeps_request) return StoreChange(context, group.uuid, row);
 

@@ -11,7 +11,9 @@ namespace sf::control {
 Result<Instance> TakeMember(Context& context, const Group& group, const TakeRequest& request) {
   TRY(CheckInstanceName(request.name, "name"));
   if (const auto number = MemberNumber(group, request.name); number > 0 && number <= group.keep)
-    return Fail(Code::kConflict, "{} is the name of a member; choose another one", request.name);
+    return Fail(Code::kConflict,
+                "the name {} is reserved for a member of the group; choose another name",
+                request.name);
   const auto member = TRY(ReadAnswer<MemberCreate>(group.wanted));
   store::GroupStore::Taken as{.name = request.name, .delete_after_s = member.delete_after_s};
   as.leased = request.lease;

@@ -18,11 +18,11 @@ Result<void> CheckIsDiskImage(Context& context, const NamespaceId& owner, const 
   if (!is_upload && known.virtual_size > 0 && known.inspection != Inspection::kNoDisk) return {};
   if (!known.stored)
     return Fail(Code::kConflict,
-                "the file is no disk image, or is cut off, or refers to other files");
+                "the file is not a disk image, is truncated, or refers to other files");
   const Blob blob = TRY(Inspect(context, owner, known));
   if (blob.inspection == Inspection::kDisk) return {};
   if (blob.inspection == Inspection::kNoDisk)
-    return Fail(Code::kConflict, "the file is no disk image: {}", blob.inspection_error);
+    return Fail(Code::kConflict, "the file is not a disk image: {}", blob.inspection_error);
   // Inspect() tries again after a failure, which a client that repeats the call must still learn.
   for (const Blob* const state : {&blob, &known}) {
     if (state->inspection == Inspection::kFailed)
@@ -38,8 +38,8 @@ Result<void> WarnOfHiddenUpload(Context& context, const Request& request, const 
   if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
   if (present && present->kind == ImageKind::kUpload && present->name_space == owner.value) {
     request.warnings.push_back(
-        fmt::format("{} has meant {} until now, which stays as it is for the groups, instances and "
-                    "namespaces that use it",
+        fmt::format("{} previously referred to {}, which is unchanged for the groups, instances "
+                    "and namespaces that use it",
                     name, present->url));
   }
   return {};

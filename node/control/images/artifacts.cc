@@ -14,7 +14,7 @@ Result<Artifact> CacheArtifact(Context& context, const Caller& caller, const Cac
   const auto image = images::ParseImageUrl(request.url, context.short_names);
   if (!image) return Fail(image.error().code, "url: {}", image.error().message);
   if (request.shared && !caller.IsAdmin())
-    return Fail(Code::kForbidden, "only the namespace system may share artifacts");
+    return Fail(Code::kForbidden, "only the system namespace may share artifacts");
   const NamespaceId owner = TRY(ManagedNamespace(caller, request.name_space));
   Artifact artifact = TRY(context.store.artifacts.Request(owner, ToString(*image), request.shared,
                                                           node, store::Freshness::kAskSource));
@@ -33,8 +33,9 @@ Result<void> ShareArtifact(Context& context, const Artifact& artifact, bool shar
   if (artifact.name_space == kSystemNamespace) return artifacts.Share(artifact.uuid, true);
   if (!TRY(context.store.namespaces.Find(artifact.name_space)).budget.empty())
     return artifacts.ShareWithChildren(artifact.uuid, true);
-  return Fail(Code::kForbidden,
-              "only artifacts of the namespace system may be shared, or of one with a budget");
+  return Fail(
+      Code::kForbidden,
+      "only artifacts of the system namespace, or of a namespace with a budget, can be shared");
 }
 
 Result<void> SetMaxVersions(Context& context, const ArtifactId& id, std::int64_t count) {
@@ -67,7 +68,7 @@ Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
   const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
   label.url = fmt::format("sf://label/{}/{}", label.name_space, name);
   if (name.empty() || name.find('/') != std::string::npos || !images::ParseImageRef(label.url))
-    return Fail(Code::kInvalid, "a label is NAME or NAMESPACE/NAME, without spaces");
+    return Fail(Code::kInvalid, "invalid label: expected NAME or NAMESPACE/NAME, without spaces");
   return label;
 }
 

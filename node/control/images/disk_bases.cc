@@ -53,7 +53,7 @@ Result<FoundImage> FindBase(store::Store& store, const Caller& caller,
       by_uuid ? TRY(FindByUuid(store.artifacts, caller, image))
               : TRY(FindArtifact(store.artifacts, caller, space, label ? "label" : "image", url));
   if (artifact.versions.empty()) {
-    return Fail(Code::kNotFound, "a version of {} not found", artifact.source_url);
+    return Fail(Code::kNotFound, "{} not found: it has no versions", artifact.source_url);
   }
   return FoundImage{artifact.versions.back().blob, by_uuid ? "" : url};
 }
@@ -125,7 +125,7 @@ Result<void> CheckNvramTemplate(Context& context, const Caller& caller, const In
   const std::optional<Blob>& blob = found->blob;
   const std::size_t most = compute::PlatformOf(context.architecture).most_nvram_bytes;
   if (std::cmp_less_equal(blob->size, most)) return {};
-  return WrongField("nvram_template", "has {} bytes, but the variables of UEFI have at most {}",
+  return WrongField("nvram_template", "is {} bytes, but the maximum size of UEFI variables is {}",
                     blob->size, most);
 }
 
@@ -189,15 +189,15 @@ Result<FoundImage> FindImageAgain(Context& context, const Request& request,
   // The name was deleted, or somebody else made the instance from an image that is hidden now.
   if (IsUnknown(found) && former.blob) {
     request.warnings.push_back(fmt::format(
-        "{} gets the same image as before, because that image's name is not found", old.name));
+        "{} reuses its previous image, because the image's name was not found", old.name));
     return former;
   }
   if (found && found->url == former.full_name && !found->blob) found->full_name = former.full_name;
   // An older release has stored only the word, which may have meant something else then.
   if (found && found->blob && !found->full_name.empty() && found->full_name != word &&
       found->blob->uuid != disk.blob)
-    request.warnings.push_back(
-        fmt::format("{} gets another file than before, from {}", old.name, found->full_name));
+    request.warnings.push_back(fmt::format(
+        "{} will use a different image file than before, from {}", old.name, found->full_name));
   return found;
 }
 
@@ -207,7 +207,7 @@ Result<void> CheckSnapshotIsDone(Context& context, const Instance& instance,
   if (!word.starts_with("sf://")) return {};
   for (const Snapshot& snapshot : TRY(context.store.snapshots.UnderWayOf(instance.uuid))) {
     if (word.ends_with(snapshot.artifact.value) || word.ends_with(snapshot.blob.value))
-      return Fail(Code::kNotReady, "its image is a snapshot that is under way");
+      return Fail(Code::kNotReady, "its image is a snapshot that is still in progress");
   }
   return {};
 }
@@ -300,7 +300,7 @@ std::size_t DiskForImage(Context& context, const Request& request, const Instanc
   const std::string format = found && found->blob ? found->blob->source_format : "";
   if (!format.empty() && format != "raw") return static_cast<std::size_t>(real - disks.begin());
   request.warnings.push_back(
-      fmt::format("the image goes into the CD drive, and not onto disk {}", real->device));
+      fmt::format("the image is attached as a CD, not written to disk {}", real->device));
   return 0;
 }
 

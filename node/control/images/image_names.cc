@@ -198,8 +198,9 @@ std::string NearNames(std::vector<ImageView> images, const std::string& text) {
   const char* const more = shown.size() > kMostNames ? " and more" : "";
   shown.resize(std::min(shown.size(), kMostNames));
   if (shown.empty()) return "";
-  return fmt::format("; {} {}{}", near.empty() ? "there are" : "near names are",
-                     fmt::join(shown, ", "), more);
+  return fmt::format("; {} {}{}",
+                     near.empty() ? "available images:" : "similar names:", fmt::join(shown, ", "),
+                     more);
 }
 
 std::vector<ImageView> ViewsOf(std::vector<NamedImage> named) {
@@ -250,7 +251,7 @@ Result<std::string> FullNameOf(Context& context, const NamespaceId& owner,
 
 /// Describes what `word` means if that is no stored image. Otherwise, returns an empty text.
 std::string FixedMeaning(const Context& context, const std::string& word) {
-  if (IsReserved(context, word)) return "the image of a vendor";
+  if (IsReserved(context, word)) return "a vendor image";
   return Lowered(word) == "none" ? "a blank disk" : "";
 }
 
@@ -327,7 +328,8 @@ Result<void> WarnOfShadowed(Context& context, const Request& request, const Name
   const auto chosen = blobs_by_full_name[full_name];
   for (const auto& [other, blob] : blobs_by_full_name) {
     if (blob != chosen)
-      request.warnings.push_back(fmt::format("{} means {} here, and not {}", word, meaning, other));
+      request.warnings.push_back(
+          fmt::format("{} refers to {} here, not to {}", word, meaning, other));
   }
   return {};
 }
@@ -340,8 +342,8 @@ Result<void> WarnOfUnreachable(Context& context, const Request& request, const N
   if (meaning.empty()) meaning = TRY(FullNameOf(context, owner, word));
   if (meaning.empty() || meaning == full_name) return {};
   request.warnings.push_back(
-      fmt::format("for instances of {}, {} means {}; to use this label, write {}", owner, word,
-                  meaning, full_name));
+      fmt::format("for instances in {}, {} refers to {}; to use this label, specify {}", owner,
+                  word, meaning, full_name));
   return {};
 }
 

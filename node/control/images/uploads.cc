@@ -18,7 +18,7 @@ Result<store::Publication> PlanPublication(const Context& context, const Caller&
   wanted.name_space = TRY(ManagedNamespace(caller, target.name_space));
   TRY(context.store.namespaces.Find(wanted.name_space));
   if (target.shared && !caller.IsAdmin())
-    return Fail(Code::kForbidden, "only the namespace system may share artifacts");
+    return Fail(Code::kForbidden, "only the system namespace may share artifacts");
   wanted.shared = target.shared;
   wanted.type = target.artifact_type;
   // Disks refer to it by this URL.
@@ -29,7 +29,7 @@ Result<store::Publication> PlanPublication(const Context& context, const Caller&
   const auto source = images::ParseImageRef(wanted.source_url);
   if (!source || std::holds_alternative<images::BlankDisk>(*source) ||
       std::holds_alternative<images::ShortName>(*source)) {
-    return Fail(Code::kInvalid, "source_url is neither a URL nor sf://...");
+    return Fail(Code::kInvalid, "source_url must be a URL or sf://...");
   }
   wanted.message = fmt::format("uploaded as {}", name);
   return wanted;

@@ -22,7 +22,7 @@ constexpr int kMostMode = 0177777;
 
 Result<void> CheckGuestArgument(const std::string& text, const char* field, std::size_t most) {
   if (text.size() <= most && text.find('\0') == std::string::npos) return {};
-  return Fail(Code::kInvalid, "{} is not 1 to {} bytes, none of them 0", field, most);
+  return Fail(Code::kInvalid, "{} must be 1 to {} bytes long, without NUL bytes", field, most);
 }
 
 /// Some clients send the number 33188 as a text, and people write "0644" or "755". Three digits
@@ -51,13 +51,16 @@ Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
     number = ModeInDigits(text, warnings);
   }
   if (number && *number >= 0 && *number <= kMostMode) return nlohmann::json(*number);
-  return Fail(Code::kNotReady, "mode is neither a number up to {} nor like u+x,go=r", kMostMode);
+  return Fail(Code::kNotReady, "mode must be a number up to {}, or symbolic like u+x,go=r",
+              kMostMode);
 }
 
 Result<void> CheckAgentIsReady(const Instance& instance) {
   if (instance.state == InstanceState::kCreated && instance.agent.ready()) return {};
   const char* const why =
-      instance.spec.has_agent ? "" : "; its config drive has none, so its image must bring one";
+      instance.spec.has_agent
+          ? ""
+          : "; its config drive does not install an agent, so its image must include one";
   return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
                                               instance.uuid, instance.agent.state, why));
 }
@@ -75,11 +78,12 @@ Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
 
 Result<std::string> ReadInlineBytes(const std::string& text, const std::string& field) {
   auto bytes = DecodeBase64(text);
-  if (!bytes) return WrongField(field, "is not base64");
+  if (!bytes) return WrongField(field, "is not valid base64");
   if (bytes->size() <= kMaxInlineBytes) return bytes;
-  return InField(
-      field, Fail(Code::kTooLarge, "{} is larger than {} KiB; upload it, and put it into a file",
-                  field, kMaxInlineBytes >> 10));
+  return InField(field,
+                 Fail(Code::kTooLarge,
+                      "{} is larger than {} KiB; upload it, then put it into a file in the guest",
+                      field, kMaxInlineBytes >> 10));
 }
 
 Result<AgentOperation> AskAgent(Context& context, const Instance& instance,

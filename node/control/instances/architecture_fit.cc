@@ -78,10 +78,9 @@ void WarnOfNoBoot(Architecture architecture, const InstanceSpec& spec,
       architecture == Architecture::kAmd64 ? Architecture::kArm64 : Architecture::kAmd64;
   const std::string base = Lowered(boots->base.value_or(""));
   if (!Mentions(base, other) || Mentions(base, architecture)) return;
-  warnings.push_back(
-      fmt::format("by its name, the image is for {}; it would not boot, because this cluster runs "
-                  "{} guests",
-                  ToString(other), ToString(architecture)));
+  warnings.push_back(fmt::format(
+      "the image's name indicates {}; it would not boot, because this cluster runs {} guests",
+      ToString(other), ToString(architecture)));
 }
 
 }  // namespace sf::control

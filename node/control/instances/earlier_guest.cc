@@ -31,7 +31,7 @@ Result<DiskSource> SourceOfPart(Context& context, const NamedSnapshot& snapshot,
   if (part != snapshot.parts.end()) {
     if (auto source = TRY(ReachableSource(context, part->second.uuid))) return *std::move(source);
   }
-  return InField("snapshot", Fail(Code::kConflict, "no node that answers has {} of snapshot {}",
+  return InField("snapshot", Fail(Code::kConflict, "no available node has {} of snapshot {}",
                                   device, snapshot.name));
 }
 
@@ -40,7 +40,7 @@ Result<DiskSource> SourceOfCd(Context& context, const Request& request, Instance
   if (disk.url.empty()) return DiskSource();
   if (auto source = TRY(ReachableSource(context, disk.blob))) return *std::move(source);
   request.warnings.push_back(
-      fmt::format("the CD {} is blank, because no node that answers has its image", disk.device));
+      fmt::format("CD {} is blank, because no available node has its image", disk.device));
   disk.size_gb = std::max<std::int64_t>(disk.size_gb, 1);
   return DiskSource();
 }
@@ -49,7 +49,7 @@ Result<RestoredFiles> FilesOfSnapshot(Context& context, const Request& request,
                                       const NamedSnapshot& snapshot, const Identity& identity,
                                       Instance& wanted) {
   if (snapshot.state == "initial")
-    return Fail(Code::kNotReady, "snapshot {} is under way", snapshot.name);
+    return Fail(Code::kNotReady, "snapshot {} is still in progress", snapshot.name);
   if (snapshot.state != "created") {
     return InField("snapshot", Fail(Code::kConflict, "snapshot {} has failed: {}", snapshot.name,
                                     snapshot.error_message));

@@ -45,7 +45,7 @@ Result<void> ExposeAsBefore(Context& context, const Interface& before, const Int
   if (!TRY(WarnIfRefused(interfaces.Float(id, before.open_ports, before.floating), what, warnings)))
     return {};
   if (const std::string now = TRY(interfaces.Find(id)).floating; now != before.floating)
-    warnings.push_back(fmt::format("{} is not free; the new one is {}", what, now));
+    warnings.push_back(fmt::format("{} is not available; the new one is {}", what, now));
   return {};
 }
 

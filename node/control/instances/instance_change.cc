@@ -40,7 +40,7 @@ Result<void> CheckIsInNoGroup(const Instance& instance) {
 Result<void> CheckIsNoAnswer(const json& body) {
   for (const auto& [shown, asked] : {std::pair("disk_spec", "disk"), {"interfaces", "network"}}) {
     if (IsGiven(body, shown) && !IsGiven(body, asked))
-      return WrongField(shown, "is a field of answers; in a request, its name is {}", asked);
+      return WrongField(shown, "is a response field; in a request, use {}", asked);
   }
   return {};
 }
@@ -83,9 +83,10 @@ void WarnOfKeptNames(const Request& request, const InstanceSpec& is, const Insta
     const std::string kept = is.ImageNameOf(i);
     const std::string named = wanted.ImageNameOf(i);
     if (kept.empty() || named.empty() || kept == named) continue;
-    request.warnings.push_back(fmt::format(
-        "{} has the file of {} already; a rebuild still uses {}, unless it names an image", is.name,
-        named, kept));
+    request.warnings.push_back(
+        fmt::format("{} already uses the same file as {}; a rebuild will still use {}, unless you "
+                    "specify an image",
+                    is.name, named, kept));
   }
 }
 
@@ -153,7 +154,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
           InField(
               "delete_after",
               Fail(Code::kConflict,
-                   "delete_after is less than a minute; send replace to allow the loss of disks")));
+                   "delete_after is less than a minute; set replace to allow the loss of disks")));
     }
     if (gets_lease) change.loses_disks = true;
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
@@ -222,7 +223,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   // A caller who sends one of these wants to keep data.
   for (const auto& [field, route] : {std::pair("snapshot", "restore"), {"undo", "undo"}}) {
     if (IsGiven(request.body, field))
-      return WrongField(field, "is no field of a rebuild, which makes fresh disks; call /{}",
+      return WrongField(field, "is not valid for a rebuild, which creates new disks; use /{}",
                         route);
   }
   const Instance is = AsRequested(instance);

@@ -67,8 +67,8 @@ Result<void> ChooseDefaults(const Context& context, Instance& wanted) {
   TRY(FitToArchitecture(context.architecture, wanted));
   InstanceSpec& spec = wanted.spec;
   if (spec.agent == true && !context.gives_agent) {
-    return InField("agent", Fail(Code::kConflict,
-                                 "agent is true, but the operator has switched GUEST_AGENT off"));
+    return InField(
+        "agent", Fail(Code::kConflict, "agent is true, but the operator has disabled GUEST_AGENT"));
   }
   spec.has_agent = spec.agent.value_or(context.gives_agent && spec.has_config_drive() &&
                                        HasAgentChannel(spec.side_channels));
@@ -89,7 +89,7 @@ Result<void> Expose(Context& context, const InstanceId& id,
   store::InterfaceStore& interfaces = context.store.interfaces;
   const auto present = TRY(interfaces.List({.instance = id}));
   if (present.size() != wanted.size())
-    return Fail(Code::kNotReady, "instance {} has just changed; try again", id);
+    return Fail(Code::kNotReady, "instance {} was modified concurrently; try again", id);
   for (std::size_t i = 0; i < present.size(); ++i) {
     if (!wanted[i].floating) TRY(interfaces.Defloat(present[i].uuid));
     for (const PublishedPort& port : present[i].published) {

@@ -62,8 +62,8 @@ std::string HowToAddInterface(const Instance& wanted, const InterfaceSpec& nic) 
   const std::string name = ReferenceTo(wanted.spec.name_space.value, wanted.spec.name);
   if (wanted.metadata.contains(kLabOwner)) {
     return fmt::format(
-        "first give it the network {{name: NETWORK, macaddress: '{}'}} in its lab file, then run "
-        "sf apply, then sf instance reboot {}",
+        "add the network {{name: NETWORK, macaddress: '{}'}} to it in its lab file, then run sf "
+        "apply, then sf instance reboot {}",
         nic.mac, name);
   }
   return fmt::format("sf instance add-interface {} -N network_uuid=NETWORK{}", name,
@@ -80,7 +80,7 @@ Result<void> DropDeletedNetworks(Context& context, Instance& wanted, Warnings& w
       continue;
     }
     warnings.push_back(
-        fmt::format("{} lacks an interface, because network {} was deleted; to add one: {}",
+        fmt::format("{} is missing an interface, because network {} was deleted; to add one: {}",
                     spec.name, nic.network, HowToAddInterface(wanted, nic)));
   }
   return {};
@@ -95,7 +95,7 @@ Result<void> CheckIsGone(Context& context, const Instance& then, const InstanceS
     }
     return Because(
         Reason::kMustReplace,
-        Fail(Code::kConflict, "instance {} exists; send replace to allow the loss of disks",
+        Fail(Code::kConflict, "instance {} already exists; set replace to allow the loss of disks",
              current->spec.name));
   }
   if (TRY(context.store.instances.List({.name_space = spec.name_space, .name = spec.name})).empty())
@@ -103,7 +103,7 @@ Result<void> CheckIsGone(Context& context, const Instance& then, const InstanceS
   return Because(
       Reason::kNameInUse,
       InField("name", Fail(Code::kConflict,
-                           "another instance is called {} now; choose a new name (sf: --as NAME)",
+                           "another instance is now named {}; choose a new name (sf: --as NAME)",
                            spec.name)));
 }
 
@@ -185,7 +185,8 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
   const Instance& then = snapshot.instance;
   Warnings& warnings = request.warnings;
   if (snapshot.is_from_older_release())
-    warnings.emplace_back("its metadata is not restored: an older release has taken the snapshot");
+    warnings.emplace_back(
+        "its metadata is not restored: the snapshot was taken by an older release");
   return CommitWithWarnings(context, warnings, [&](Context& within) -> Result<Instance> {
     Instance wanted = TRY(AsReturningGuest(within, then, asked.name.value_or(then.spec.name)));
     wanted.power_wanted = !asked.stopped;

@@ -29,14 +29,14 @@ Result<InstanceDisk> ResolveDisk(const DiskSpec& spec, const std::string& where)
   disk.type = spec.type.value_or("");
   if (disk.type.empty()) disk.type = "disk";
   if (disk.type != "disk" && disk.type != "cdrom")
-    return WrongField(where + ".type", "is neither disk nor cdrom");
+    return WrongField(where + ".type", "must be disk or cdrom");
   disk.size_gb = spec.size_gb.value_or(0);
   const auto ref = images::ParseImageRef(spec.base.value_or(""));
   if (!ref) return Blame(where + ".base", ref.error());
   if (const auto* url = std::get_if<images::ImageUrl>(&*ref)) {
     disk.url = ToString(*url);
   } else if (std::holds_alternative<images::BlankDisk>(*ref) && disk.size_gb == 0) {
-    return WrongField(where, "has neither a base nor a size");
+    return WrongField(where, "requires a base or a size");
   }
   return disk;
 }
@@ -50,15 +50,15 @@ Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
 }
 
 Result<void> CheckFirmware(const InstanceSettings& settings) {
-  if (settings.secure_boot && !settings.uefi) return WrongField("secure_boot", "needs uefi");
+  if (settings.secure_boot && !settings.uefi) return WrongField("secure_boot", "requires uefi");
   if (!settings.nvram_template) return {};
-  if (!settings.uefi) return WrongField("nvram_template", "needs uefi");
+  if (!settings.uefi) return WrongField("nvram_template", "requires uefi");
   const auto ref = images::ParseImageRef(*settings.nvram_template);
   if (!ref) return Blame("nvram_template", {Code::kInvalid, ref.error().message});
   const auto* const image = std::get_if<images::StoredImage>(&*ref);
   if (image == nullptr || (image->kind != images::StoredImage::Kind::kLabel &&
                            image->kind != images::StoredImage::Kind::kBlob)) {
-    return WrongField("nvram_template", "is neither a label nor sf://blob/UUID");
+    return WrongField("nvram_template", "must be a label or sf://blob/UUID");
   }
   return {};
 }
@@ -75,7 +75,7 @@ Result<void> CheckSettings(const MemberCreate& request) {
     if (!keys) return InField("ssh_key", tl::unexpected(keys.error()));
   }
   if (request.user_data && !DecodeBase64(*request.user_data))
-    return WrongField("user_data", "is not base64");
+    return WrongField("user_data", "is not valid base64");
   if (!compute::IsVideoModel(request.video.model)) {
     return WrongField("video.model", "{:.40} is not a known model", request.video.model);
   }
@@ -84,7 +84,7 @@ Result<void> CheckSettings(const MemberCreate& request) {
   }
   if (request.agent == true &&
       !(request.has_config_drive() && HasAgentChannel(request.side_channels)))
-    return WrongField("agent", "needs a config drive and the side channel sf-agent");
+    return WrongField("agent", "requires a config drive and the side channel sf-agent");
   return CheckFirmware(request);
 }
 
@@ -95,8 +95,8 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
     const auto model = ReadPciModel(text);
     if (!model) {
       return WrongField("devices",
-                        "has '{:.40}', which is not a vendor and a product like 10de:2684; sf node "
-                        "devices lists all",
+                        "has the invalid entry '{:.40}': expected VENDOR:PRODUCT, like 10de:2684; "
+                        "see sf node devices",
                         text);
     }
     models.push_back(*model);
@@ -108,10 +108,10 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
 /// Only the short form has defaults for these fields.
 Result<void> CheckHasSize(const json& long_form) {
   if (!IsGiven(long_form, "disk") && (!IsGiven(long_form, "cpus") || !IsGiven(long_form, "memory")))
-    return WrongField("image", "is missing; name one, or else give cpus, memory and disk");
+    return WrongField("image", "is missing; specify one, or specify cpus, memory and disk");
   for (const char* const field : {"cpus", "memory", "disk"}) {
     if (!IsGiven(long_form, field))
-      return WrongField(field, "is missing; it has a default only if you name an image");
+      return WrongField(field, "is missing; it is required unless you specify an image");
   }
   return {};
 }
@@ -134,8 +134,8 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
   if (!compute::IsNicModel(spec.model))
     return WrongField(where + ".model", "{:.40} is not a known model", spec.model);
   if (spec.floating && !spec.with_address)
-    return WrongField(where + ".float", "needs an interface with an address");
-  if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "needs float");
+    return WrongField(where + ".float", "requires an interface with an address");
+  if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "requires float");
   if (spec.open_ports && spec.open_ports->empty()) {
     return WrongField(where + ".open_ports", "is empty; without float, no port is open");
   }

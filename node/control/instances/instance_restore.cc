@@ -67,7 +67,7 @@ Result<void> CheckIsNotBeingReplaced(const Instance& instance) {
     return Fail(Code::kConflict, "instance {} has already been replaced or deleted", instance.uuid);
   if (!IsUnderConstruction(instance.state) || instance.spec.guest_id.empty()) return {};
   return Fail(Code::kConflict,
-              "{0} is already being restored; to follow that: sf instance events {0}",
+              "{0} is already being restored; to see the progress: sf instance events {0}",
               ReferenceTo(instance.spec.name_space.value, instance.spec.name));
 }
 
@@ -86,7 +86,7 @@ Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& reques
   if (!restored && restored.error().code == Code::kNotReady)
     TRY(CheckIsNotBeingReplaced(TRY(context.store.instances.Find(instance.uuid))));
   if (!restored && restored.error().field == "placed_on" && !overrides.placed_on)
-    restored.error().message += "; the instance is bound to that node, so name another one";
+    restored.error().message += "; the instance is bound to that node, so specify another node";
   return restored;
 }
 
@@ -113,9 +113,11 @@ Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request
     return RebuiltInstance{std::move(made), {.verdict = ChangeVerdict::kCreate}};
   }
   if (asked.name.value_or(instance->spec.name) != instance->spec.name) {
-    return InField("name", Fail(Code::kConflict,
-                                "instance {} exists, and keeps its name; a clone can run beside it",
-                                instance->spec.name));
+    return InField(
+        "name",
+        Fail(Code::kConflict,
+             "instance {} still exists, and a restore cannot rename it; create a clone instead",
+             instance->spec.name));
   }
   TRY(CheckIsNotBeingReplaced(*instance));
   TRY(CheckMayBeRebuilt(*instance));
@@ -130,12 +132,11 @@ Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
   TRY(CheckMayBeRebuilt(instance));
   const UndoOffer& undo = instance.undo;
   if (undo.instance.empty()) {
-    return Fail(Code::kConflict,
-                "{} has no rebuild to undo, because no node keeps earlier disks of it",
+    return Fail(Code::kConflict, "{} has no rebuild to undo: no node has its previous disks",
                 instance.spec.name);
   }
   if (!Answers(*context.cluster(), undo.node)) {
-    return Fail(Code::kConflict, "the old disks of {} are on node {}, which does not answer",
+    return Fail(Code::kConflict, "the old disks of {} are on node {}, which is not responding",
                 instance.spec.name, undo.node);
   }
   const Instance then = TRY(context.store.undos.FindReplaced(undo.instance));
@@ -145,7 +146,7 @@ Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
   TRY(UseInterfacesOf(context, then, with_old_interfaces));
   auto undone = ReturnTo(context, request, instance, then, with_old_interfaces, origin);
   if (undone || undone.error().reason != Reason::kAddressInUse) return undone;
-  request.warnings.push_back(fmt::format("{}, so {} keeps its present interfaces",
+  request.warnings.push_back(fmt::format("{}, so {} keeps its current interfaces",
                                          undone.error().message, instance.spec.name));
   return ReturnTo(context, request, instance, then, wanted, origin);
 }

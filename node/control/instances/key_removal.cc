@@ -102,9 +102,9 @@ Result<void> WarnOfEarlierDisks(Context& context, const Request& request,
     snapshots.push_back(snapshot.name);
   for (const Snapshot& snapshot : TRY(context.store.snapshots.List(instance)))
     snapshots.push_back(snapshot.blob.value);
-  WarnOfEach(request, "the key may return with a restore or a clone of these snapshots", snapshots);
+  WarnOfEach(request, "restoring or cloning these snapshots may bring the key back", snapshots);
   if (!instance.undo.instance.empty())
-    request.warnings.emplace_back("the key may return with an undo of the last rebuild");
+    request.warnings.emplace_back("undoing the last rebuild may bring the key back");
   return {};
 }
 
@@ -115,7 +115,7 @@ void WarnOfOwnSettings(const Request& request, const Instance& instance, const K
   if (!keys.IsIn(spec.ssh_key.value_or(""))) return;
   if (instance.metadata.contains(kLabOwner)) {
     request.warnings.push_back(fmt::format(
-        "remove the key from the lab file {:.100}, too, or sf apply wants to rebuild {} with it",
+        "also remove the key from the lab file {:.100}, or sf apply will try to rebuild {} with it",
         TextAt(instance.metadata, kLabOwner), spec.name));
   }
   if (spec.has_config_drive() && instance.was_built()) {
@@ -146,7 +146,7 @@ Result<void> WarnOfOtherObjects(Context& context, const Request& request, const 
         instances.push_back(ReferenceTo(owner.value, other.spec.name));
     }
   }
-  WarnOfEach(request, "these groups still give the key to new members", groups);
+  WarnOfEach(request, "these groups still add the key to new members", groups);
   WarnOfEach(request, "the key remains in the settings of these instances", instances);
   return {};
 }

@@ -97,7 +97,7 @@ Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::str
   if (matches.empty()) {
     return Fail(Code::kNotFound,
                 "instance {:.255} not found, and no named snapshot is listed for it; sf instance "
-                "snapshots shows all, with the names that their instances had then",
+                "snapshots lists all snapshots, under the instance's name at the time",
                 ref);
   }
   std::vector<std::string> choices;
@@ -107,7 +107,7 @@ Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::str
                                   one.spec.name_space,
                                   fmt::gmtime(static_cast<std::time_t>(one.created_at))));
   }
-  return Fail(Code::kInvalid, "{} instances are or were called {}; use a UUID: {:.2000}",
+  return Fail(Code::kInvalid, "{} instances are or were named {}; use a UUID: {:.2000}",
               matches.size(), ref, fmt::to_string(fmt::join(choices, ", ")));
 }
 
@@ -138,8 +138,8 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
   context.wake(instance.node);
   if (spec.windows && MayRun(instance)) {
     request.warnings.push_back(
-        fmt::format("the snapshot lacks the TPM, because {} is running; stop it first if its disks "
-                    "are encrypted",
+        fmt::format("the snapshot does not include the TPM, because {} is running; stop it first "
+                    "if its disks are encrypted",
                     spec.name));
   }
   return ViewOfSnapshot(TRY(FindNamedSnapshot(context, instance, asked.name)), &instance);

@@ -35,7 +35,7 @@ Result<Password> MakePassword() {
 }
 
 Result<std::string> GivePassword(InstanceSpec& spec) {
-  if (!spec.has_config_drive()) return WrongField("password", "needs a config drive");
+  if (!spec.has_config_drive()) return WrongField("password", "requires a config drive");
   Password password = TRY(MakePassword());
   spec.password_hash = std::move(password.hash);
   return std::move(password.text);

@@ -93,8 +93,8 @@ Result<Placement> RankNew(Context& context, const Instance& wanted) {
       store::FindExcess(TRY(context.store.namespaces.Find(owner)).limits, needs);
   if (excess.empty()) return placement;
   placement.error().shortage = Shortage::kPermanent;
-  placement.error().message +=
-      fmt::format("; the request also exceeds the limit of namespace {} for {}", owner, excess);
+  placement.error().message += fmt::format(
+      "; the request also exceeds the {} quota of namespace {}", store::NounOf(excess), owner);
   return placement;
 }
 

@@ -47,7 +47,8 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
                                       const Predecessor& predecessor, const Successor& successor) {
   const Instance& old = predecessor.instance;
   if (!old.waits_for_node.empty()) {
-    return Fail(Code::kNotReady, "instance {} still waits for node {} to stop its predecessor",
+    return Fail(Code::kNotReady,
+                "instance {} is still waiting for node {} to stop the instance that it replaces",
                 old.spec.name, old.waits_for_node);
   }
   const store::NodeStore& nodes = context.store.nodes;
@@ -79,11 +80,11 @@ Result<Placement> Replacement::RankNodes(Context& context) const {
       !MayRun(old_) || leaves_guest_behind_ ||
       (nodes_keep_disks_ && !old_.lost_from && Answers(*context.cluster(), old_.node));
   const std::string remedy =
-      old_.lost_from ? "" : "; switch the instance off to rebuild it on another node";
+      old_.lost_from ? "" : "; power off the instance to rebuild it on another node";
   const bool is_bound = wanted.spec.placed_on.has_value();
   if (!may_leave && wanted.spec.placed_on.value_or(old_.node) != old_.node) {
     return InField("placed_on",
-                   Fail(Code::kConflict, "node {} cannot tell when the old guest has stopped{}",
+                   Fail(Code::kConflict, "node {} cannot confirm that the old guest has stopped{}",
                         old_.node, remedy));
   }
   if (!may_leave) wanted.spec.placed_on = old_.node;
@@ -151,17 +152,18 @@ void Replacement::WarnOfOldInstance(std::vector<std::string>& warnings) const {
   } else if (change_.keeps_old_disks == false) {
     warnings.push_back(fmt::format(
         "the old disks of {} are deleted before the new instance starts, because {}", name,
-        nodes_keep_disks_ ? "there is no room for both" : "some nodes have an older release"));
+        nodes_keep_disks_ ? "there is not enough capacity for both"
+                          : "some nodes run an older release"));
   }
   if (old_.is_unfinished_undo()) {
     warnings.push_back(
-        fmt::format("the last undo of {} has not finished; the disks that it was to bring back {}",
-                    name, is_undo_ ? "stay for another undo" : store::kGoToLostFound));
+        fmt::format("the last undo of {} did not finish; the disks that it was restoring {}", name,
+                    is_undo_ ? "are kept for another undo" : store::kGoToLostFound));
   }
   if (leaves_guest_behind_) {
     warnings.push_back(
-        fmt::format("node {} is lost, and stops the old guest only when it is back; if that guest "
-                    "still runs, both have the same addresses",
+        fmt::format("node {} is lost, and cannot stop the old guest until it is back; if that "
+                    "guest is still running, both have the same addresses",
                     old_.node));
   }
 }

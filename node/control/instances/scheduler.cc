@@ -54,7 +54,7 @@ struct Filter {
 std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
                   std::string_view noun) {
   if (used + wanted <= limit) return "";
-  return fmt::format("has {} {} free", std::max<std::int64_t>(limit - used, 0), noun);
+  return fmt::format("has {} of {} {} free", std::max<std::int64_t>(limit - used, 0), limit, noun);
 }
 
 constexpr std::string_view kAffinityFilter = "affinity";
@@ -71,7 +71,7 @@ std::string LacksDevices(const Instance& wanted, const Candidate& candidate) {
   for (const PciDevice& device : devices) {
     if (!device.problem.empty() &&
         std::ranges::count(wanted.spec.devices, device.functions.front().model) > 0)
-      return fmt::format("cannot give {}, because {}", device.Title(), device.problem);
+      return fmt::format("cannot pass through {}, because {}", device.Title(), device.problem);
   }
   return fmt::format("does not have {}", fmt::join(wanted.spec.devices, " and "));
 }
@@ -133,7 +133,7 @@ constexpr std::array<Filter, 11> kFilters = {{
     {"cpus",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
-       return Lacks(wanted.spec.cpus, node.used.cpus, node.limit.cpus, "cpus");
+       return Lacks(wanted.spec.cpus, node.used.cpus, node.limit.cpus, "CPUs");
      }},
     {"memory",
      [](const Instance& wanted, const Candidate& candidate) {
@@ -287,26 +287,28 @@ tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered
     return Because(Reason::kDeviceBusy,
                    Fail(Code::kNoCapacity, "the device is busy: {}", objections));
   if (filtered.last_to_object == kDevicesFilter) {
-    return InField("devices",
-                   Fail(Code::kNoCapacity,
-                        "no node offers that device: {}; sf node devices lists all", objections));
+    return InField("devices", Fail(Code::kNoCapacity,
+                                   "no node provides the requested device: {}; see sf node devices",
+                                   objections));
   }
   if (filtered.last_to_object == kBridgeFilter)
-    return InField("network", Fail(Code::kNoCapacity, "no node can join its LAN: {}", objections));
+    return InField("network", Fail(Code::kNoCapacity,
+                                   "no node can connect the instance to its LAN: {}", objections));
   if (filtered.last_to_object == kWindowsFilter)
-    return InField("windows", Fail(Code::kNoCapacity, "no node can run it: {}", objections));
+    return InField("windows",
+                   Fail(Code::kNoCapacity, "no node can run the instance: {}", objections));
   return Fail(Code::kNoCapacity,
-              "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
-              wanted.spec.cpus, wanted.spec.memory_mb, DiskTotalGb(wanted),
-              objections.empty() ? "" : ": ", objections);
+              "no node has capacity for {} CPU{}, {} MB of memory and {} GB of disk{}{}",
+              wanted.spec.cpus, wanted.spec.cpus == 1 ? "" : "s", wanted.spec.memory_mb,
+              DiskTotalGb(wanted), objections.empty() ? "" : ": ", objections);
 }
 
 Result<void> CheckTakesInstances(const Instance& wanted, const Candidate& candidate) {
   const NodeId& node = candidate.node->name;
   if (const std::string down = kFilters[0].objection(wanted, candidate); !down.empty())
-    return Fail(Code::kNotFound, "node {} not found among those that are up: it {}", node, down);
+    return Fail(Code::kNotFound, "node {} not found among the available nodes: it {}", node, down);
   if (candidate.node->drained)
-    return Fail(Code::kConflict, "node {} is drained: it takes no new instances", node);
+    return Fail(Code::kConflict, "node {} is drained, and does not accept new instances", node);
   return {};
 }
 

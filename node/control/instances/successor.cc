@@ -13,7 +13,7 @@ namespace {
 Result<Blob> IfItFits(const InstanceDisk& disk, const Blob& image) {
   const auto bytes = static_cast<std::uint64_t>(disk.size_gb) * kGigabyte;
   if (bytes == 0 || std::cmp_less_equal(image.virtual_size, bytes)) return image;
-  return Fail(Code::kInvalid, "disk {} has {} GB, but its image needs {} bytes", disk.device,
+  return Fail(Code::kInvalid, "disk {} is {} GB, but its image needs {} bytes", disk.device,
               disk.size_gb, image.virtual_size);
 }
 
@@ -31,7 +31,7 @@ Result<Blob> InspectedBlob(Context& context, const NamespaceId& owner, const Ins
   switch (blob.inspection) {
     case Inspection::kDisk: return IfItFits(disk, blob);
     case Inspection::kNoDisk:
-      return Fail(Code::kInvalid, "the file for disk {} is no disk image: {}", disk.device,
+      return Fail(Code::kInvalid, "the file for disk {} is not a disk image: {}", disk.device,
                   blob.inspection_error);
     case Inspection::kFailed:
       TRY(context.fetch_image(owner, disk.url));
@@ -53,7 +53,7 @@ Result<Blob> LastFetched(Context& context, const NamespaceId& owner, const Insta
   if (image && !image->error_message.empty())
     return Fail(Code::kInvalid, "{}", image->error_message);
   if (newest != nullptr && newest->virtual_size == 0)
-    return Fail(Code::kInvalid, "the file for disk {} is no disk image", disk.device);
+    return Fail(Code::kInvalid, "the file for disk {} is not a disk image", disk.device);
   // If the same bytes are also stored, the database does not list the cached copies.
   if (newest != nullptr && newest->stored) return IfItFits(disk, *newest);
   return Fail(Code::kNotReady, "its image is being fetched");

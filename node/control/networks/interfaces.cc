@@ -23,8 +23,7 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
       return interface;
   }
   if (wanted)
-    return Fail(Code::kNotFound, "network {:.63} not found among those of instance {}", *wanted,
-                instance.uuid);
+    return Fail(Code::kNotFound, "network {:.63} not found on instance {}", *wanted, instance.uuid);
   return Fail(Code::kInvalid, "instance {} has no address in a network with NAT (provide_nat)",
               instance.uuid);
 }
@@ -62,7 +61,7 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
                         std::vector<std::string>& warnings) {
   WarnOfLanDhcp(context, instance, added, warnings);
   if (added.ipv4.empty() || !instance.spec.has_config_drive()) return;
-  warnings.push_back(fmt::format("{} may not configure the new interface by itself; {}",
+  warnings.push_back(fmt::format("{} might not configure the new interface automatically; {}",
                                  instance.spec.name, HowToRenewNetworkSettings(instance.spec)));
 }
 

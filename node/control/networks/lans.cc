@@ -41,7 +41,7 @@ std::string WarningAboutNetblock(const std::vector<NodeRecord>& nodes, const Net
 Result<void> CheckMayChange(const Caller& caller, const Network& network) {
   if (!network.lan || caller.IsAdmin()) return {};
   return Fail(Code::kForbidden,
-              "network {} is on a LAN, so only an administrator creates, changes or deletes it",
+              "network {} is on a LAN, so only an administrator can create, change or delete it",
               network.name);
 }
 
@@ -49,8 +49,8 @@ Result<void> CheckMayChooseMac(const Caller& caller, const Network& network,
                                const InterfaceSpec& nic) {
   if (!network.lan || nic.mac.empty() || caller.IsAdmin()) return {};
   return Fail(Code::kForbidden,
-              "network {} is on a LAN, where only an administrator or a group of the namespace "
-              "system may choose a MAC address",
+              "network {} is on a LAN, where only an administrator or a group in the system "
+              "namespace may choose a MAC address",
               network.name);
 }
 
@@ -88,7 +88,7 @@ Result<void> WarnOfBridges(const Context& context, const Request& request, const
     const std::string lack = node.hardware.LacksBridge(bridge);
     if (lack.empty() || request.warnings.size() >= kMaxWarnings) continue;
     request.warnings.push_back(
-        fmt::format("node {} gets no instances of this network: it {}", node.name, lack));
+        fmt::format("node {} cannot run instances on this network: it {}", node.name, lack));
   }
   return {};
 }

@@ -23,12 +23,11 @@ Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list) {
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list) {
   if (network.lan)
-    return Fail(
-        Code::kConflict,
-        "network {} is on a LAN, so its guests pass no gateway that could limit their reach",
-        network.name);
+    return Fail(Code::kConflict,
+                "network {} is on a LAN, so there is no gateway that could limit its guests' reach",
+                network.name);
   if (!network.provide_nat)
-    return Fail(Code::kConflict, "network {} has no NAT, so its guests reach nothing outside",
+    return Fail(Code::kConflict, "network {} has no NAT, so its guests have no outside access",
                 network.uuid);
   TRY(context.store.networks.SetReach(network.uuid, TRY(AdmitReach(context, list))));
   WakeAll(context);

@@ -35,8 +35,8 @@ Result<Netblock> ParseNetblock(const std::string& text) {
   const auto block = Netblock::Parse(text);
   if (!block) return Blame("netblock", {Code::kInvalid, block.error().message});
   if (block->prefix_length() < kShortestPrefix || block->prefix_length() > kLongestPrefix) {
-    return WrongField("netblock", "{} is not of a size from /{} to /{}", text, kShortestPrefix,
-                      kLongestPrefix);
+    return WrongField("netblock", "{} must have a prefix length from /{} to /{}", text,
+                      kShortestPrefix, kLongestPrefix);
   }
   const auto usable = CheckNotReserved(*block);
   if (!usable) return Blame("netblock", {Code::kInvalid, usable.error().message});
@@ -51,7 +51,7 @@ Result<std::vector<DnsRecord>> ParseDnsRecords(const std::vector<DnsEntry>& entr
     const auto record = ParseDnsRecord(ToApi(entry));
     if (!record) return Blame(where, {Code::kInvalid, record.error().message});
     if (std::ranges::count(records, record->name, &DnsRecord::name) > 0)
-      return WrongField(where, "names {} again", record->name);
+      return WrongField(where, "repeats the name {}", record->name);
     records.push_back(*record);
   }
   std::ranges::sort(records, {}, &DnsRecord::name);
@@ -64,7 +64,7 @@ Result<void> CheckFitsLan(const json& body, const Network& network) {
     return ReadField<bool>(body, flag).value_or(false);
   };
   for (const auto& [field, is_asked, why] :
-       {std::tuple("reach", !network.reach.empty(), "guests pass no gateway that could enforce it"),
+       {std::tuple("reach", !network.reach.empty(), "there is no gateway that could enforce it"),
         {"provide_nat", asks("provide_nat"), "guests use the LAN's router"},
         {"provide_dhcp", asks("provide_dhcp"), "it would answer other hosts of the LAN"},
         {"dns", !network.dns_records.empty(), "guests use the LAN's name server"},
@@ -87,9 +87,11 @@ Result<Lan> ParseLan(const NetworkSettings& request, const Netblock& block) {
   Lan lan{.bridge = request.bridge.value_or("")};
   if (const auto named = CheckBridgeName(lan.bridge); !named) return Blame("bridge", named.error());
   if (block == Netblock())
-    return WrongField("netblock", "must be that of the LAN, like 192.168.1.0/24");
+    return WrongField("netblock", "must be the LAN's subnet, like 192.168.1.0/24");
   if (!request.range)
-    return WrongField("range", "is missing: name addresses that no other host of the LAN gets");
+    return WrongField(
+        "range",
+        "is missing: specify addresses that are not assigned to any other host on the LAN");
   const auto range = AddressRange::Parse(*request.range);
   if (!range) return Blame("range", range.error());
   lan.range = *range;
@@ -100,7 +102,8 @@ Result<Lan> ParseLan(const NetworkSettings& request, const Netblock& block) {
   if (!hosts.Contains(range->first) || !hosts.Contains(range->last))
     return WrongField("range", "must lie within {}", ToString(hosts));
   if (range->first == range->last)
-    return WrongField("range", "needs two addresses or more: the cluster itself uses the last one");
+    return WrongField("range",
+                      "must contain at least two addresses: the cluster itself uses the last one");
   if (!hosts.Contains(lan.router))
     return WrongField("router", "must lie within {}", ToString(hosts));
   if (range->Contains(lan.router))
@@ -109,7 +112,8 @@ Result<Lan> ParseLan(const NetworkSettings& request, const Netblock& block) {
     return WrongField("dns_server",
                       "is the last address of the range, which the cluster itself uses");
   if (Netblock::Parse("127.0.0.0/8").value().Contains(lan.dns_server))
-    return WrongField("dns_server", "is a loopback address, which leads a guest only to itself");
+    return WrongField("dns_server",
+                      "is a loopback address, which would point each guest to itself");
   return lan;
 }
 
@@ -133,9 +137,10 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   Network network;
   network.name = WithoutBlankEnd(request.name);
   if (!IsNetworkName(network.name)) {
-    return WrongField("name",
-                      "must have 1 to {} bytes, no control characters, and not look like a UUID",
-                      kMaxNetworkName);
+    return WrongField(
+        "name",
+        "must be 1 to {} bytes long, and must not contain control characters or look like a UUID",
+        kMaxNetworkName);
   }
   const NamespaceId named(request.name_space.value_or(""));
   network.name_space = named.empty() ? caller.name_space : named;
@@ -155,10 +160,10 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   network.any_address = request.any_address;
   TRY(ReadLanFields(body, request, network));
   if (!network.reach.empty() && !network.provide_nat) {
-    return WrongField("reach", "needs provide_nat: without NAT, guests reach nothing outside");
+    return WrongField("reach", "requires provide_nat: without NAT, guests have no outside access");
   }
   if (request.ipv6 && !request.provide_dhcp)
-    return WrongField("ipv6", "needs provide_dhcp: guests get their IPv6 addresses by DHCP");
+    return WrongField("ipv6", "requires provide_dhcp: guests get their IPv6 addresses by DHCP");
   if (request.ipv6 && request.any_address)
     return WrongField("ipv6", "cannot be combined with any_address: any guest could be the router");
   if (request.ipv6) network.netblock6.emplace();
@@ -171,8 +176,8 @@ Result<std::string> ParseDnsName(const json& body) {
   const std::string name = TRY(ReadRequest<DnsNameRequest>(body)).name;
   if (IsHostName(name)) return CanonicalHostName(name);
   return Fail(Code::kNotReady,
-              "name {:.60} is not a host name: it must be labels of letters, digits and hyphens "
-              "with dots between them, like db or db.internal",
+              "name {:.60} is not a valid host name: expected dot-separated labels of letters, "
+              "digits and hyphens, like db or db.internal",
               name);
 }
 

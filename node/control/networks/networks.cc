@@ -48,8 +48,8 @@ Result<void> CheckHasNoLookAlike(const Context& context, const Request& request,
       continue;
     return Because(Reason::kNameInUse,
                    InField("name", Fail(Code::kConflict,
-                                        "there is a network '{}' already, whose name differs only "
-                                        "in spaces or invisible characters",
+                                        "network '{}' already exists, and its name differs only in "
+                                        "spaces or invisible characters",
                                         other.name)));
   }
   return {};
@@ -159,14 +159,14 @@ Result<void> AssignPort(const InstancePortCreate& port, const std::string& where
     // People name a port once for TCP and once for UDP.
     if (std::ranges::count(interfaces[i].published, port.published()) > 0) return {};
     if (std::ranges::count(interfaces[i].published, port.port, &PublishedPort::port) > 0)
-      return WrongField(where, "names port {} again", port.port);
+      return WrongField(where, "repeats port {}", port.port);
     interfaces[i].published.push_back(port.published());
     return {};
   }
   if (port.network)
-    return WrongField(where + ".network", "{:.63} is not among the networks of the instance",
+    return WrongField(where + ".network", "{:.63} is not one of the instance's networks",
                       *port.network);
-  return WrongField(where, "needs an address in a network with NAT (provide_nat)");
+  return WrongField(where, "requires an address in a network with NAT (provide_nat)");
 }
 
 void WarnIfSiteLacksIpv6(const Context& context, const Request& request, const Network& network) {
@@ -224,9 +224,10 @@ Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec) {
   for (std::size_t i = 0; i < spec.interfaces.size(); ++i) {
     const Network network = TRY(context.store.networks.Find(spec.interfaces[i].network));
     if (network.state == NetworkState::kCreated) continue;
-    return InField(fmt::format("network[{}].network_uuid", i),
-                   Fail(Code::kConflict, "network {} is to be deleted, so no instance can use it",
-                        network.name));
+    return InField(
+        fmt::format("network[{}].network_uuid", i),
+        Fail(Code::kConflict, "network {} is marked for deletion, so no instance can use it",
+             network.name));
   }
   return {};
 }
@@ -263,7 +264,7 @@ Result<Network> CreateNetwork(Context& context, const Request& request) {
 
 Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const Network& network) {
   if (network.uuid == kFloatingNetwork)
-    return Fail(Code::kForbidden, "the network floating is built in and cannot be changed");
+    return Fail(Code::kForbidden, "the floating network is built in and cannot be changed");
   if (network.state != NetworkState::kCreated)
     return Fail(Code::kConflict, "network {} is {}", network.uuid, ToString(network.state));
   Network wanted =
@@ -273,8 +274,8 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
   // An older sf leaves the bridge out of the files that it exports.
   if (network.lan && !wanted.lan) {
     return InField("bridge", Fail(Code::kConflict,
-                                  "network {} is on the bridge {}, which the request lacks: add "
-                                  "bridge and range, or delete the network to get a mesh",
+                                  "network {} is on bridge {}, which the request omits: add bridge "
+                                  "and range, or delete the network to recreate it as a mesh",
                                   network.name, network.lan->bridge));
   }
   if (wanted.lan != network.lan || wanted.netblock != network.netblock ||

@@ -16,13 +16,13 @@ Result<void> CheckIsNewNode(const store::NodeStore& nodes, const NodeId& name,
   for (const NodeRecord& known : TRY(nodes.List())) {
     if (known.name == name && known.ip != address) {
       return Fail(Code::kConflict,
-                  "the cluster has a node {} already, at {}: give this machine another name"
-                  " (hostnamectl hostname NAME), or delete that node (sf node delete {})",
+                  "node {} already exists, at {}: rename this machine (hostnamectl hostname NAME), "
+                  "or delete that node (sf node delete {})",
                   name, known.ip, name);
     }
     if (known.name != name && known.ip == address) {
       return Fail(Code::kConflict,
-                  "the node {0} has the address {1}. If this machine was that node, delete it "
+                  "node {0} already has the address {1}. If this machine was that node, delete it "
                   "first: sf node delete {0}",
                   known.name, address);
     }
@@ -36,14 +36,14 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
                               const std::string& source) {
   const NodeId name(request.name);
   const auto architecture = ReadArchitecture(request.architecture);
-  if (!architecture) return WrongField("architecture", "is neither amd64 nor arm64");
+  if (!architecture) return WrongField("architecture", "must be amd64 or arm64");
   TRY(CheckSameArchitecture(context.architecture, *architecture));
   TRY(CheckIsNewNode(context.store.nodes, name, request.address));
   const bool is_closed = !TRY(context.store.cluster.GetOrEmpty(store::kDatabaseClients)).empty();
   if (is_closed && request.schema < store::kPublicSchema) {
     return Fail(Code::kConflict,
-                "this machine has an older release, which would leave its copy of the database "
-                "open; install {}",
+                "this machine runs an older release, which would not restrict access to its "
+                "database replica; install {}",
                 ThisRelease());
   }
   TRY(store::CheckNoRotation(context.store.database));

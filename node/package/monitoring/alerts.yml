@@ -12,7 +12,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
           description: "What it runs goes on, if the host is up. Look at the host, then at
             `journalctl -u sf-node` there, and start it."
           row: "a node's process dies, or is upgraded"
@@ -25,14 +25,14 @@ groups:
           summary: "{{ $value }} nodes are {{ $labels.state }} to the others"
           description: "`sf-node members` on any node names them, and who found them so. Fix the
             network or start them; one that is gone for good: `sf node delete`."
-          row: "a node falls silent"
+          row: "a node stops responding"
 
       - alert: ShakenFistNoNetworkServices
         expr: sum(shakenfist_network_services_serving) == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "no node serves DHCP, NAT and floating addresses"
+          summary: "no node provides DHCP, NAT and floating addresses"
           description: "Start the database if it is down: without it no node may take over.
             Otherwise the log of each node says why it cannot serve; usually Docker is down."
           row: "Docker stops on the network node"
@@ -42,9 +42,9 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} nodes serve the networks, each its side of a cut"
-          description: "The nodes do not hear each other. `sf-node members` on each says whom it sees;
-            fix the network between them."
+          summary: "{{ $value }} nodes each act as the network node"
+          description: "The nodes do not hear each other. `sf-node members` shows which peers each node
+            sees; fix the network between them."
           row: "the network node is cut off from the others and from the database"
 
       - alert: ShakenFistDatabaseAway
@@ -52,7 +52,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "the database does not answer {{ $labels.instance }}"
+          summary: "the database is unavailable to {{ $labels.instance }}"
           description: "What runs goes on; writes are refused. Start the database, or free disk space for
             it, or fix the network to it; nodes catch up by themselves."
           row: "the database is down"
@@ -66,8 +66,8 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} neither makes nor removes instances"
-          description: "It cannot read all of what there is. The log says what does not answer:
+          summary: "{{ $labels.instance }} is not creating or deleting instances"
+          description: "It cannot read all of what there is. The log shows what is not responding:
             libvirtd, or the database."
           row: "libvirtd stops or hangs"
 
@@ -93,9 +93,9 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer a public port"
+          summary: "{{ $labels.instance }} cannot forward a public port"
           description: "Clients that call this node do not reach the guest. `sf status` names the port and the cause."
-          row: "a program of a node listens on a public port"
+          row: "another program on a node listens on a public port"
 
       - alert: ShakenFistNoIpv6
         expr: shakenfist_ipv6_problem == 1
@@ -103,7 +103,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} does not route IPv6 for guests"
-          description: "Guests still get out by IPv4. `sf status` names the cause."
+          description: "Guests still have outbound IPv4. `sf status` names the cause."
           row: "the network node has no IPv6"
 
       - alert: ShakenFistIpv4Only
@@ -112,7 +112,7 @@ groups:
         labels: {severity: notice}
         annotations:
           summary: "networks have IPv6, but no node does"
-          description: "Their guests get out only by IPv4. To change that, give each node an IPv6 address and a
+          description: "Outbound traffic of their guests is IPv4 only. For IPv6, give each node an IPv6 address and a
             default route on NODE_EGRESS_NIC."
           row: "no node has IPv6"
 
@@ -123,7 +123,7 @@ groups:
         annotations:
           summary: "The table of connections on {{ $labels.instance }} is nearly full"
           description: "Raise net.netfilter.nf_conntrack_max there, or lower GUEST_FLOWS."
-          row: "guests fill the kernel's table of connections"
+          row: "guests fill the kernel's conntrack table"
 
       - alert: ShakenFistCannotServeNetworks
         expr: |
@@ -132,9 +132,9 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot serve the networks"
-          description: "It cannot take over if the serving node fails. Start Docker there; `sudo sf-node check`
-            names other causes."
+          summary: "{{ $labels.instance }} cannot run the network services"
+          description: "It cannot take over if the serving node fails. Start Docker there. For other causes, run
+            `sudo sf-node check`."
           row: "Docker stops on the network node"
 
       - alert: ShakenFistNetworksNotServed
@@ -143,8 +143,8 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} networks have no DHCP, DNS or NAT"
-          description: "`docker logs` of the container shakenfist-services-... on {{ $labels.instance }}
-            says which, and why."
+          description: "For details, see `docker logs` of the shakenfist-services-... container on
+            {{ $labels.instance }}."
           row: "a dnsmasq dies"
 
       - alert: ShakenFistDnsmasqRestarts
@@ -153,8 +153,8 @@ groups:
           unless on (instance) shakenfist_condition{name="DnsmasqRestarts"} == 0
         labels: {severity: ticket}
         annotations:
-          summary: "a dnsmasq on {{ $labels.instance }} goes on dying"
-          description: "`docker logs` of the container shakenfist-services-... there says why. A
+          summary: "dnsmasq on {{ $labels.instance }} keeps restarting"
+          description: "See `docker logs` of the shakenfist-services-... container on that node. A
             dnsmasq.conf of your own in TEMPLATE_PATH is the first suspect."
           row: "a dnsmasq dies"
 
@@ -168,9 +168,9 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} fails more than one call in twenty"
+          summary: "over 5% of API requests to {{ $labels.instance }} fail"
           description: "The log has each 500; a 503 names what is down. The dashboard shows which routes."
-          row: "clients ask for too much"
+          row: "clients overload the API"
 
       - alert: ShakenFistApiSlow
         expr: |
@@ -180,10 +180,10 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "one call in twenty takes {{ $labels.instance }} over a second"
+          summary: "over 5% of API requests to {{ $labels.instance }} take longer than a second"
           description: "If statements of the database are slow as well, look there. Else at what
             waits: http_waiting_connections, database_connection_waits_total, the host's load."
-          row: "clients ask for too much"
+          row: "clients overload the API"
 
       - alert: ShakenFistInstancesInError
         expr: shakenfist_instances{state="error"} > 0
@@ -191,8 +191,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} instances of {{ $labels.instance }} are in error"
-          description: "`sf instance show` says why. Those of a node that was lost come back with it;
-            delete the others, and make them anew."
+          description: "`sf instance show` says why. Instances on a lost node recover when the node returns.
+            Start, rebuild or delete the others."
           row: "a node stays down"
 
       - alert: ShakenFistNearlyFull
@@ -228,7 +228,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has damaged files that it cannot repair"
-          description: "`sudo sf-node verify` on that node names them. Restore them from a backup."
+          description: "`sudo sf-node verify` on that node lists them. Restore them from a backup."
           row: "a stored file is damaged"
 
       - alert: ShakenFistBlobsOutOfReach
@@ -236,7 +236,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "no node that answers has {{ $value }} of the blobs"
+          summary: "no reachable node has {{ $value }} of the blobs"
           description: "What was uploaded or copied of instances is not to be had. Bring one of the
             nodes back that have it: `sf blob show` names them."
           row: "all nodes that have a blob are down"
@@ -257,14 +257,14 @@ groups:
         annotations:
           summary: "{{ $value }} groups lack instances"
           description: "`sf group list` says why, such as no capacity or an image that cannot be fetched."
-          row: "an instance of a group cannot be made"
+          row: "a group member cannot be created"
 
       - alert: ShakenFistDatabaseCopyMissing
         expr: 0 < max(shakenfist_database_replicas unless shakenfist_database_up == 0) < max(shakenfist_database_hosts)
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "only {{ $value }} replicas of the database are ready"
+          summary: "only {{ $value }} database replicas are ready"
           description: "The loss of another one may stop all changes. `sf-node database` names the
             machine: start it, or run `sudo sf-node database add` on another one."
           row: "a host of a replicated database dies"
@@ -312,9 +312,9 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has set {{ $value }} disks or files aside"
-          description: "They are deleted after seven days. `sudo sf-node lost-found` there lists,
-            exports and deletes them."
-          row: "the database does not know a disk or file"
+          description: "They are deleted after seven days. To list, export or delete them, run
+            `sudo sf-node lost-found` on that node."
+          row: "the database has no record of a disk or file"
 
       - alert: ShakenFistBackupMissing
         expr: shakenfist_backup_missing > 0
@@ -322,7 +322,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has no backup of the database from today"
-          description: "`journalctl -u sf-node` there says why the daily backup failed."
+          description: "`journalctl -u sf-node` on that node shows why the daily backup failed."
           row: "the database loses its data"
 
       - alert: ShakenFistBackupLate
@@ -331,7 +331,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the daily backup has not succeeded for two days"
-          description: "`journalctl -u sf-backup` on its node says why. If that node is gone, run
+          description: "Check `journalctl -u sf-backup` on the backup node. If that node is gone, run
             `sudo sf-node backup --to DIR --daily` on another."
           row: "backups have stopped"
 
@@ -341,8 +341,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the daily backup has damaged files"
-          description: "`journalctl -u sf-backup` there names them. Check the disk, replace or delete them, and run
-            `sudo systemctl start sf-backup`."
+          description: "`journalctl -u sf-backup` there lists the files. Check the disk, replace or delete the files,
+            and run `sudo systemctl start sf-backup`."
           row: "a backup is damaged"
 
       - alert: ShakenFistBackupNearlyFull
@@ -350,7 +350,7 @@ groups:
         for: 5m
         labels: {severity: notice}
         annotations:
-          summary: "the disk of the daily backup is over 90 % full"
+          summary: "the daily backup's disk is over 90% full"
           description: "Free or add disk space, or lower --keep-days. The next run checks again."
           row: "the disk of the backups fills up"
 
@@ -359,8 +359,8 @@ groups:
         for: 1h
         labels: {severity: notice}
         annotations:
-          summary: "there is no backup with all files from the last 30 days"
-          description: "`sudo sf-node backup --to DIR --daily` makes one now, and each night."
+          summary: "there is no complete backup from the last 30 days"
+          description: "Run `sudo sf-node backup --to DIR --daily` to back up now and every night."
           row: "backups have stopped"
 
       - alert: ShakenFistPacketLoss
@@ -369,8 +369,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} loses packets"
-          description: "Check the cable, the NIC and the switch port there; see `ip -s link`. Until then, requests may
-            be slow on all nodes."
+          description: "Check the cable, the NIC and the switch port there; see `ip -s link`. Until it is fixed,
+            requests may be slow on all nodes."
           row: "a node loses some of its packets"
 
       - alert: ShakenFistLanBridgeMissing
@@ -379,8 +379,8 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "guests on {{ $labels.instance }} are cut off from a LAN"
-          description: "Create the bridge there, or set it up. The guests rejoin it by themselves."
-          row: "the bridge of a LAN is missing or down"
+          description: "Create the bridge there, or bring it up. The guests reconnect automatically."
+          row: "a LAN bridge is missing or down"
 
       - alert: ShakenFistLanFiltered
         expr: shakenfist_condition{name="LanFiltered"} == 1
@@ -397,7 +397,7 @@ groups:
         labels: {severity: notice}
         annotations:
           summary: "90 % of the floating addresses are in use"
-          description: "Set FLOATING_NETWORK to a wider block that contains the present one, and restart sf-node."
+          description: "Set FLOATING_NETWORK to a larger netblock that contains the current one, and restart sf-node."
           row: "the floating addresses run out"
 
       - alert: ShakenFistRestartDue
@@ -424,7 +424,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} emulates its guests, which is slow"
-          description: "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."
+          description: "Run `sudo sf-node check` there to see why. To accept emulation, set VIRT_TYPE=qemu."
           row: "KVM does not work"
 
       - alert: ShakenFistNotificationsFail
@@ -433,7 +433,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot deliver notifications"
-          description: "The nodes keep trying. Run `sudo sf-node notify --test` there, and fix the server or the
+          description: "The nodes keep retrying. Run `sudo sf-node notify --test` there, and fix the server or the
             settings."
           row: "a notification cannot be delivered"
 
@@ -443,15 +443,15 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the cluster's old secrets still work"
-          description: "Repeat `sudo sf-node rotate-secrets`, unless it still runs."
-          row: "a change of the secrets is interrupted"
+          description: "Rerun `sudo sf-node rotate-secrets` unless it is still running."
+          row: "secret rotation is interrupted"
 
       - alert: ShakenFistCertificateExpires
         expr: shakenfist_api_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "sf status names the certificate or its authority. A new file is read within a minute."
+          description: "sf status names the certificate or its CA. A new file is read within a minute."
           row: "a node's certificate has expired"
 
       - alert: ShakenFistDiskUnwritable
@@ -467,7 +467,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot build instances"
-          description: "Other nodes get new instances first. `sf status` has the error."
+          description: "Other nodes are preferred for new instances. `sf status` has the error."
           row: "a node cannot build instances"
 
       - alert: ShakenFistNoProgress
@@ -475,15 +475,15 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "an instance or an image on {{ $labels.instance }} makes no progress"
-          description: "The node keeps trying. `sf status` names the object and its last error."
+          description: "The node keeps retrying. `sf status` names the object and its last error."
           row: "work on an instance makes no progress"
 
       - alert: ShakenFistOutOfDescriptors
         expr: shakenfist_condition{name="OutOfDescriptors"} == 1
         labels: {severity: page}
         annotations:
-          summary: "the daemon of {{ $labels.instance }} is at its limit of open files"
-          description: "Restart sf-node there; instances keep running. If it returns, raise LimitNOFILE."
+          summary: "sf-node on {{ $labels.instance }} has reached its limit of open files"
+          description: "Restart sf-node there; instances keep running. If this recurs, raise LimitNOFILE."
           row: "a daemon runs out of file descriptors"
 
       - alert: ShakenFistJobStalled

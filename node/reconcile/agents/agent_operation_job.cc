@@ -73,8 +73,8 @@ Result<void> AgentOperationJob::ApplyQuota(const AgentOperation& operation,
   if (!left || std::cmp_greater_equal(*left, files.most_bytes)) return {};
   files.most_bytes = std::max(static_cast<std::uint64_t>(*left), exempt);
   files.why_no_more = fmt::format(
-      ", and does not fit the disk quota of namespace {}, in which fetched files count for a day; "
-      "sf cp needs no quota",
+      " and exceeds the disk quota of namespace {} (fetched files count against it for a day); sf "
+      "cp uses no quota",
       operation.name_space);
   return {};
 }
@@ -85,7 +85,7 @@ Result<std::filesystem::path> AgentOperationJob::Bring(const BlobId& id,
   if (found.empty()) return sf::Fail(Code::kNotFound, "blob {} not found", id);
   const Blob& blob = found[0].blob;
   if (static_cast<std::uint64_t>(blob.size) > settings_.most_bytes) {
-    return sf::Fail(Code::kTooLarge, "blob {} has more than {} bytes", id, settings_.most_bytes);
+    return sf::Fail(Code::kTooLarge, "blob {} is larger than {} bytes", id, settings_.most_bytes);
   }
   return TRY(shelf_.Bring(blob, stop)).path;
 }

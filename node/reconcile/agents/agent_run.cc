@@ -30,7 +30,7 @@ bool Says(const json& packet, const char* key, bool value) {
 
 std::string Message(const json& packet) {
   const std::string text = TextAt(packet, "message");
-  return text.empty() ? "the agent does not say why" : text.substr(0, kMaxMessage);
+  return text.empty() ? "the agent gave no reason" : text.substr(0, kMaxMessage);
 }
 
 /// After these packets, no answer will come. They need not name the request, which was the only
@@ -145,7 +145,7 @@ void AgentRun::Tick(std::chrono::nanoseconds elapsed) {
   if (command_) {
     if (auto result = command_->Tick(elapsed)) Done(*std::move(result));
   } else if (elapsed > deadline_) {
-    Stop(fmt::format("it was not done within {} s", deadline_.count()));
+    Stop(fmt::format("timed out after {} s", deadline_.count()));
   }
 }
 
@@ -166,7 +166,7 @@ Result<void> AgentRun::HearAnswer(const json& packet) {
     return {};
   }
   if (name == "get-file") return HearChunk(packet);
-  if (put_at_) return Fail(Code::kCorrupt, "the agent answered before the whole file was sent");
+  if (put_at_) return Fail(Code::kCorrupt, "the agent responded before the whole file was sent");
   Done({{"path", Command().at("path")}});
   return {};
 }
@@ -196,10 +196,11 @@ Result<void> AgentRun::HearChunk(const json& packet) {
   }
   const auto offset = packet.find("offset");
   if (offset == packet.end() || *offset != fetched_) {
-    return Fail(Code::kCorrupt, "a chunk that does not begin at byte {}", fetched_);
+    return Fail(Code::kCorrupt, "the agent sent a chunk at the wrong offset: expected {}",
+                fetched_);
   }
   const auto bytes = DecodeBase64(TextAt(packet, "chunk"));
-  if (!bytes) return Fail(Code::kCorrupt, "a chunk that is not base64");
+  if (!bytes) return Fail(Code::kCorrupt, "the agent sent a chunk that is not base64");
   if (!bytes->empty()) return Write(*bytes);
   has_fetched_ = true;
   json result = {{"path", Command().at("path")}, {"size", fetched_}};
@@ -211,7 +212,7 @@ Result<void> AgentRun::HearChunk(const json& packet) {
 // Checks the reserve during the transfer, because other guests may be writing as well.
 Result<void> AgentRun::Write(std::string_view bytes) {
   if (bytes.size() > files_.most_bytes - fetched_) {
-    return Fail(Code::kTooLarge, "the file has more than {} bytes{}", files_.most_bytes,
+    return Fail(Code::kTooLarge, "the file is larger than {} bytes{}", files_.most_bytes,
                 files_.why_no_more);
   }
   TRY(file_->WriteAt(fetched_, bytes));
@@ -219,7 +220,7 @@ Result<void> AgentRun::Write(std::string_view bytes) {
   fetched_ += bytes.size();
   if (look &&
       TRY(compute::ReadDiskSpace(files_.fetched.parent_path())).free_bytes < files_.reserve_bytes) {
-    return Fail(Code::kNoCapacity, "the node's disk is too full for the file");
+    return Fail(Code::kNoCapacity, "not enough disk space on the node for the file");
   }
   return {};
 }

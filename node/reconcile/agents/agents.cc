@@ -30,7 +30,7 @@ AgentTalk::Power PowerOf(const InstanceId& id, const Actual& actual) {
                                                 : AgentTalk::Power::kRunning;
 }
 
-tl::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "no agent answers in the guest"); }
+tl::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "the agent is not responding"); }
 
 }  // namespace
 
@@ -163,7 +163,7 @@ void Agents::OnGuests(const std::vector<AgentGuest>& guests) {
   for (const auto& [id, session] : sessions_) {
     if (!here.contains(id)) session->flush.End(NoAgent());
     if ((here.contains(id) && !session->is_ending) || !session->run) continue;
-    session->run->Stop("the instance is gone");
+    session->run->Stop("the instance no longer exists");
     EndRun(*session);
   }
   std::erase_if(sessions_, [&](const auto& entry) { return !here.contains(entry.first); });
@@ -287,7 +287,7 @@ void Agents::OnLooked(const Result<std::vector<AgentOperation>>& operations) {
   }
   for (const auto& [id, session] : sessions_) {
     if (!session->run || next.contains(session->operation)) continue;
-    session->run->Stop("it was deleted");
+    session->run->Stop("the operation was deleted");
     EndRun(*session);
   }
 }
@@ -297,9 +297,9 @@ void Agents::OnNext(const AgentOperation& operation) {
   if (session != nullptr && session->operation == operation.uuid) return;
   std::string failure;
   if (operation.state == AgentOperationState::kExecuting) {
-    failure = fmt::format("node {} was stopped while it was done", self_);
+    failure = fmt::format("node {} was stopped while the operation was running", self_);
   } else if (operation.age_s > static_cast<double>(deadline_.count())) {
-    failure = fmt::format("the agent did not come to it within {} s", deadline_.count());
+    failure = fmt::format("the agent did not start the operation within {} s", deadline_.count());
   }
   if (!failure.empty()) {
     (void)SubmitShort([this, operation, failure] {

@@ -61,7 +61,7 @@ std::string LastingWait(const Group& group, const std::vector<Instance>& members
     if (now <= member.created_at + kSlowStart) continue;
     return WhyNotServing(group, member) +
            (IsProbedByRoute(group, member, rows)
-                ? ", or the network node, which lacks the LAN's bridge, has no working route to it"
+                ? ", or the network node has no bridge to the LAN and no working route to it"
                 : "");
   }
   return "";
@@ -264,7 +264,7 @@ Result<void> GroupKeeper::Follow(const Group& group, const GroupPlan& plan,
       plan.reason == kDrained ? fmt::format("{} is drained", member.node) : "the group has changed";
   if (const auto possible = steps_.rehearse(group, member, tenure); !possible) {
     return Fail(possible.error().code,
-                "{}: it stays although {}, because no successor can be made: {}", member.spec.name,
+                "{}: not replaced although {}: cannot create a replacement: {}", member.spec.name,
                 why, possible.error().message);
   }
   return End(group, members, {member.uuid}, why);

@@ -116,7 +116,7 @@ Result<void> BlobCopier::CopyFrom(const BlobLocation& holder, const BlobId& blob
     arriving->growing.End(/*complete=*/true);
     return {};
   }
-  return Fail(Code::kCorrupt, "got sha256 {} with {} bytes instead of {} with {}", sha256, done,
+  return Fail(Code::kCorrupt, "got sha256 {} ({} bytes), expected {} ({} bytes)", sha256, done,
               holder.file_sha256, total);
 }
 

@@ -89,7 +89,7 @@ class BlobShelf::UnderWay {
       const std::lock_guard lock(shelf.mutex_);
       if (!shelf.under_way_.insert(blob).second) {
         one.shelf_ = nullptr;
-        return Fail(Code::kNotReady, "blob {} is being copied already", blob);
+        return Fail(Code::kNotReady, "blob {} is already being copied", blob);
       }
     }
     TRY(shelf.store_.blob_copies.Begin(blob, shelf.settings_.self));
@@ -322,8 +322,8 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
   const std::uint64_t beyond_reserve = kept_free - settings_.reserve_bytes;
   if (missing <= std::min(RoomOfSuccessors(*rows_.Last(), settings_), beyond_reserve)) return {};
   return Fail(Code::kNoCapacity,
-              "node {} has no room: {} more bytes must be free for {}, because {} stay free "
-              "(DISK_RESERVE, and the room that was promised to disks)",
+              "not enough disk space on node {}: {} more bytes are needed to store {} bytes; {} "
+              "bytes are reserved (DISK_RESERVE and space allocated to disks)",
               settings_.self, missing, bytes, kept_free);
 }
 

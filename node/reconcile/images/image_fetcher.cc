@@ -181,7 +181,7 @@ Result<void> ImageFetcher::Copy(const store::KnownImage& known, ProgressReport& 
                                 const std::stop_token& stop) {
   const Blob& blob = known.blob;
   auto holders = copier_.Reachable(TRY(store_.image_sources.Holders(blob.uuid)));
-  if (holders.empty()) return Fail(Code::kNotFound, "no node that answers has it");
+  if (holders.empty()) return Fail(Code::kNotFound, "no reachable node has it");
   TRY(shelf_.EnsureRoom(static_cast<std::uint64_t>(blob.size)));
   return cache_.Adopt([&](const std::filesystem::path& path) -> Result<images::ImageRecord> {
     const auto progress = [&](const NodeId& from, std::uint64_t done, std::uint64_t total) {

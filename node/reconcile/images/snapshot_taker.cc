@@ -86,11 +86,10 @@ Result<void> SnapshotTaker::Take(const InstanceId& id, bool running, const std::
   // start.
   const bool interrupted = std::ranges::any_of(
       wanted, [](const Snapshot& snapshot) { return snapshot.state == "creating"; });
-  auto taken =
-      interrupted
-          ? Result<void>(Fail(Code::kInternal, "node {} was stopped while the snapshot was taken",
-                              settings_.self))
-          : TakeAll(instance, copies, running, steps, stop);
+  auto taken = interrupted
+                   ? Result<void>(Fail(Code::kInternal, "node {} was stopped during the snapshot",
+                                       settings_.self))
+                   : TakeAll(instance, copies, running, steps, stop);
   if (taken) {
     log::Info("snapshot taken instance={} disks={} seconds={:.3f}", id, copies.size(),
               steps.seconds());
@@ -179,7 +178,9 @@ Result<std::uint64_t> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) 
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.instances_folder)).free_bytes;
   const std::uint64_t kept = shelf_.KeptFree();
   if (free >= needed + kept) return needed;
-  return Fail(Code::kNoCapacity, "it needs {} bytes, and node {} has {} free, of which it keeps {}",
+  return Fail(Code::kNoCapacity,
+              "not enough disk space: {} bytes are needed, but node {} has {} free, of which {} "
+              "are reserved",
               needed, settings_.self, free, kept);
 }
 
@@ -267,8 +268,7 @@ Result<void> SnapshotTaker::Follow(const InstanceId& id, const std::stop_token& 
                                             static_cast<std::int64_t>(last.total_bytes));
     }
   }
-  return Fail(Code::kUnavailable, "node {} was stopped while the snapshot was taken",
-              settings_.self);
+  return Fail(Code::kUnavailable, "node {} was stopped during the snapshot", settings_.self);
 }
 
 Result<Blob> SnapshotTaker::Describe(const Copy& copy) {

@@ -236,8 +236,8 @@ Result<InstanceBuilder::Images> InstanceBuilder::FindImages(const Instance& inst
     if (!image) return Fail(Code::kNotReady, "{} is not in the cache", disk.url);
     const auto wanted = static_cast<std::uint64_t>(disk.size_gb) * kGigabyte;
     if (disk.size_gb > 0 && wanted < image->virtual_bytes) {
-      return Fail(Code::kInvalid, "disk {} has {} GB, but its image {} needs {} bytes", disk.device,
-                  disk.size_gb, disk.url, image->virtual_bytes);
+      return Fail(Code::kInvalid, "disk {} is only {} GB, but its image {} needs {} bytes",
+                  disk.device, disk.size_gb, disk.url, image->virtual_bytes);
     }
     cache_.Touch(image->sha256);
     images.of_disk.push_back(std::move(image));
@@ -354,8 +354,7 @@ Result<void> InstanceBuilder::AvoidTakenPorts(Instance& instance) {
     instance.console_port = fresh.console_port;
     instance.vdi_port = fresh.vdi_port;
   }
-  return Fail(Code::kNoCapacity, "no free port for a console was found in {} attempts",
-              kPortAttempts);
+  return Fail(Code::kNoCapacity, "no free console port found after {} attempts", kPortAttempts);
 }
 
 Result<std::vector<PciDevice>> InstanceBuilder::DevicesOf(const Instance& instance) const {

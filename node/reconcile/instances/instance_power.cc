@@ -16,7 +16,8 @@ constexpr std::chrono::seconds kRestartPause{10};
 
 Result<void> InstanceBuilder::Restart(const InstanceId& id) {
   Steps steps("restart", metrics_);
-  if (IsResting(id)) return Fail(Code::kNotReady, "instance {} did not start a moment ago", id);
+  if (IsResting(id))
+    return Fail(Code::kNotReady, "instance {} failed to start; retrying shortly", id);
   const auto rows = rows_.Last();
   const bool remembered = rows_.away() && rows->instances.contains(id);
   Instance instance =
@@ -63,17 +64,18 @@ Result<void> InstanceBuilder::OnFailedRestart(const Instance& instance, bool has
   log::Warn("instance could not be started again instance={} error={}", id, error.message);
   // A group replaces a failed member, and need not wait for this host.
   if (!unmounted && (!whole || !instance.member.group.empty())) {
-    return store_.instances.Fail(id, "could not be started again: " + error.message);
+    return store_.instances.Fail(id, "could not be restarted: " + error.message);
   }
   Rest(id);
   return store_.instances.RecordObstacle(
       id,
-      fmt::format("node {} cannot start it, and keeps trying: {}", settings_.self, error.message));
+      fmt::format("node {} cannot start it and keeps retrying: {}", settings_.self, error.message));
 }
 
 Result<void> InstanceBuilder::Resume(const InstanceId& id) {
   constexpr std::uint64_t kEnoughToGoOn = 64 << 20;
-  if (IsResting(id)) return Fail(Code::kNotReady, "instance {} was stalled a moment ago", id);
+  if (IsResting(id))
+    return Fail(Code::kNotReady, "instance {} was paused by a full disk; retrying shortly", id);
   const Instance instance = TRY(store_.instances.Find(id));
   if (instance.state != InstanceState::kCreated || instance.pause_wanted ||
       !TRY(hypervisor_.State(id)).is_stalled)
@@ -81,9 +83,8 @@ Result<void> InstanceBuilder::Resume(const InstanceId& id) {
   Rest(id);
   TRY(store_.instances.RecordObstacle(
       id,
-      fmt::format(
-          "it is paused, because the disk of node {} is full; it goes on when there is room",
-          settings_.self),
+      fmt::format("paused because the disk of node {} is full; it resumes when space is freed",
+                  settings_.self),
       PowerState::kPaused));
   (void)shelf_.MakeRoom();  // An error there is not one here, if there is room.
   if (TRY(compute::ReadDiskSpace(FilesOf(id).folder())).free_bytes < kEnoughToGoOn) return {};

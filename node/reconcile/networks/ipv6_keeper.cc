@@ -40,7 +40,7 @@ Result<void> Ipv6Keeper::Keep() {
   // A site without IPv6 is no fault of this node.
   if (std::ranges::none_of(rows->nodes, has_ipv6)) return {};
   return Fail(Code::kNotReady,
-              "it serves the networks, but lacks an IPv6 address or default route on '{}'",
+              "the network node is missing an IPv6 address or default route on '{}'",
               options_.egress_nic);
 }
 

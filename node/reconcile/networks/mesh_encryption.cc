@@ -20,7 +20,7 @@ Result<void> CheckIsOpen(const std::string& link, std::uint16_t port) {
       TRY(TRY(net::Nftables::Open()).Run("list ruleset")),
       {.in = link, .from = {0, ~0U}, .to = {0, ~0U}, .protocol = "udp", .ports = {port, port}});
   if (!by) return {};
-  return Fail(Code::kConflict, "{} {} closes {}/udp on the link {}", by->table, by->chain, port,
+  return Fail(Code::kConflict, "{} {} blocks {}/udp on interface {}", by->table, by->chain, port,
               link);
 }
 

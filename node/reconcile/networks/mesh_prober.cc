@@ -68,15 +68,15 @@ std::string MeshProber::Describe(const std::map<NodeId, ProbeRounds::Fault>& fau
   std::vector<std::string> parts;
   if (!silent.empty()) {
     const std::string ports = line_.encrypted
-                                  ? fmt::format("{0}/udp, or {1}/udp on the link sf-wg-{0}",
+                                  ? fmt::format("{0}/udp, or {1}/udp on interface sf-wg-{0}",
                                                 settings_.gossip_port + 1, settings_.port)
                                   : fmt::format("{}/udp", settings_.port);
-    parts.push_back(fmt::format("no frame comes back from {}; a firewall may close {}",
+    parts.push_back(fmt::format("no reply to mesh probes from {}; a firewall may be blocking {}",
                                 fmt::join(silent, ", "), ports));
   }
   if (!narrow.empty()) {
     parts.push_back(fmt::format(
-        "only small frames come back from {}; the way there may have a lower MTU than {} ({})",
+        "only small mesh probes get a reply from {}; the path may have a lower MTU than {} ({})",
         fmt::join(narrow, ", "), settings_.nic, line_.mtu - net::NodeLinkMtu(0, line_.encrypted)));
   }
   return fmt::format("{}", fmt::join(parts, ". Also, "));

@@ -85,7 +85,7 @@ Netblock FloatingNetblock(const ServicesSettings& settings, const store::Picture
 
 /// Passes if there is no network, too.
 Result<void> CheckAnyNetworkWorks(const net::ServicesStatus& status) {
-  if (!status.serving) return Fail(Code::kUnavailable, "sf-services does not serve");
+  if (!status.serving) return Fail(Code::kUnavailable, "sf-services is not serving any networks");
   const auto works = [&](const auto& network) { return !status.errors.contains(network.first); };
   if (status.errors.empty() || std::ranges::any_of(status.networks, works)) return {};
   return Fail(Code::kUnavailable, "{}", status.errors.begin()->second);
@@ -492,8 +492,8 @@ Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,
   net::Docker docker(settings_.docker_socket, settings_.mesh.cluster_id);
   const auto said = docker.Run(ContainerOfOurs().name, net::PingCommand(network, address));
   if (!said) {
-    return Fail(Code::kNotReady, "network {} is not served at this moment: {}", network,
-                said.error().message);
+    return Fail(Code::kNotReady, "the services of network {} are currently unavailable: {}",
+                network, said.error().message);
   }
   std::vector<std::string> lines;
   std::istringstream text(*said);

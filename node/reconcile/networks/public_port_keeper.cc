@@ -72,9 +72,10 @@ void PublicPortKeeper::Keep() {
   }
   const auto kept = ports_.Keep(wanted);
   std::string now;
-  if (!kept && !wanted.gateways.empty()) now = "it answers no public port: " + kept.error().message;
+  if (!kept && !wanted.gateways.empty())
+    now = "cannot forward any public port: " + kept.error().message;
   if (kept && !kept->empty())
-    now = fmt::format("a program of its own listens on the public port {}", fmt::join(*kept, ", "));
+    now = fmt::format("another program is listening on public port {}", fmt::join(*kept, ", "));
   if (now != problem() && !now.empty()) log::Warn("{}", now);
   problem_.Write(std::move(now));
 }

@@ -20,7 +20,7 @@ Result<void> ServicesHeartbeat::Send(const net::Heartbeat& heartbeat) {
 
 Result<void> ServicesHeartbeat::Probe() {
   if (probe_ && probe_->IsPending())
-    return Fail(Code::kUnavailable, "sf-services does not respond");
+    return Fail(Code::kUnavailable, "sf-services is not responding");
   probe_.reset();
   probe_ = TRY(net::ServicesProbe::Send(folder_.path()));
   return {};

@@ -17,7 +17,7 @@ Result<void> Extend(Session& session, const NamespaceId& name_space, const std::
   if (changed == 1) return {};
   return Because(
       Reason::kLocked,
-      Fail(Code::kConflict, "another run of sf apply has taken namespace {}", name_space));
+      Fail(Code::kConflict, "namespace {} is locked by another run of sf apply", name_space));
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ Result<void> CheckAllAreLimited(const NamespaceId& parent, const LimitsByChild& 
   for (const auto& [child, quota] : quotas) {
     if (quota.contains(resource)) continue;
     return OverBudget(Fail(Code::kNoCapacity,
-                           "a budget for {0} in {1} needs a limit in each child, and {2} would "
+                           "a budget for {0} in {1} requires a limit in every child, but {2} would "
                            "have none; set one with: sf namespace limit {2} --{0} AMOUNT",
                            resource, parent, child));
   }
@@ -76,7 +76,8 @@ std::string NameOveruse(const LimitsByChild& quotas, const LimitsByChild& uses,
   for (const auto& [child, use] : uses) {
     const std::int64_t used = AmountOf(use, resource);
     if (used > AmountOf(quotas.at(child), resource))
-      return fmt::format("; {} counts with the {} that it uses", child, used);
+      return fmt::format("; {} is over its quota, so its usage of {}{} is counted", child, used,
+                         UnitOf(resource));
   }
   return "";
 }
@@ -136,8 +137,9 @@ Result<void> WithinBudget(Session& session, const NamespaceId& parent,
     if (ExcessOf(after, budget, resource) <= ExcessOf(before, old_budget, resource)) continue;
     return OverBudget(
         Fail(Code::kNoCapacity,
-             "the children of {} would exceed its budget for {}: {} allowed, {} needed{}", parent,
-             NounOf(resource), most, after.at(resource), NameOveruse(quotas, uses, resource)));
+             "the children of {0} would exceed its {1} budget: {2}{4} needed, {3}{4} allowed{5}",
+             parent, NounOf(resource), after.at(resource), most, UnitOf(resource),
+             NameOveruse(quotas, uses, resource)));
   }
   return {};
 }

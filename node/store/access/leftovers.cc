@@ -17,19 +17,19 @@ LeftoverRule RuleFor(Leftover kind) {
   switch (kind) {
     case Leftover::kLostDisks:
       return {"SELECT SUM(bytes) FROM lost_disks WHERE namespace = ?", "disks in lost-found",
-              "ask an administrator to delete them, or wait for seven days"};
+              "ask an administrator to delete them, or wait seven days"};
     case Leftover::kAgentFiles:
       return {
           "SELECT SUM(bytes) FROM (SELECT MAX(bytes) AS bytes FROM agent_operation_blobs"
           " WHERE namespace = ? GROUP BY blob_uuid) files",
-          "files of agent operations", "they are deleted after a day, and sf cp needs no room"};
+          "files of agent operations", "they are deleted after a day; sf cp uses no quota"};
     case Leftover::kFetchedFiles: break;
   }
   return {
       "SELECT SUM(size) FROM blobs WHERE virtual_size = 0 AND uuid IN (SELECT v.blob_uuid"
       " FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
       " WHERE a.namespace = ? AND a.live = 1 AND a.fetched_bytes > 0)",
-      "fetched files that are no disk images", "delete their artifacts"};
+      "fetched files that are not disk images", "delete their artifacts"};
 }
 
 }  // namespace
@@ -46,10 +46,13 @@ Result<std::optional<std::int64_t>> RoomFor(Session& session, const NamespaceId&
   if (rows.empty() || rows[0].Integer(0) > INT64_MAX / kUnit) return std::nullopt;
   const std::int64_t room = rows[0].Integer(0) * kUnit - rows[0].Integer(1);
   if (room >= needed) return room;
-  return Because(
-      Reason::kQuotaExceeded,
-      Fail(Code::kNoCapacity, "the {} of namespace {} would exceed its limit of {} GB of disk; {}",
-           rule.noun, name, rows[0].Integer(0), rule.remedy));
+  const double used_gb = static_cast<double>(rows[0].Integer(1)) / static_cast<double>(kUnit);
+  // Callers that do not know the size ask for one byte.
+  const std::string more = needed > 1 ? fmt::format(", {} more bytes requested", needed) : "";
+  return Because(Reason::kQuotaExceeded,
+                 Fail(Code::kNoCapacity,
+                      "disk quota exceeded for {} in namespace {}: {:.2f} of {} GB used{}; {}",
+                      rule.noun, name, used_gb, rows[0].Integer(0), more, rule.remedy));
 }
 
 Result<void> CheckRoomForAgentFile(Database& database, const NamespaceId& name,

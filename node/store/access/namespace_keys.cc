@@ -122,8 +122,8 @@ Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId
     const auto ended = TRY(session.Execute(
         "DELETE FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
     if (ended == 0) {
-      return Fail(Code::kNotFound, "namespace {:.63} not found among those that {} trusts", other,
-                  name);
+      return Fail(Code::kNotFound, "namespace {:.63} not found among the trusted namespaces of {}",
+                  other, name);
     }
     TRY(Record(session, name, fmt::format("trust in namespace {} removed", other)));
     return NoteNamespaceChange(session, name);

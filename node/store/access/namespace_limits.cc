@@ -94,10 +94,14 @@ tl::unexpected<Error> OverQuota(Shortage shortage, tl::unexpected<Error> failure
 }  // namespace
 
 std::string_view NounOf(std::string_view resource) {
-  return resource == "memory"      ? "MB of memory"
-         : resource == "disk"      ? "GB of disk"
-         : resource == "addresses" ? "floating addresses"
-                                   : resource;
+  if (resource == "cpus") return "CPU";
+  if (resource == "addresses") return "floating address";
+  return resource.ends_with('s') ? resource.substr(0, resource.size() - 1) : resource;
+}
+
+std::string_view UnitOf(std::string_view resource) {
+  if (resource == "memory") return " MB";
+  return resource == "disk" ? " GB" : "";
 }
 
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
@@ -158,15 +162,16 @@ Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits
     const std::int64_t then = used.at(resource) + amount;
     if (limit == limits.end() || then <= limit->second) continue;
     const std::string users = TRY(ListUsers(session, name, resource));
+    const std::string_view unit = UnitOf(resource);
     // Without an amount, the transaction has already added what was requested.
     const Shortage shortage = excess.empty() ? Shortage::kQuota : Shortage::kPermanent;
     return OverQuota(
         amount == 0 ? Shortage::kUnset : shortage,
-        Fail(Code::kNoCapacity, "namespace {} would exceed its limit for {}: {} allowed, {}{}",
-             name, NounOf(resource), limit->second,
-             amount == 0 ? fmt::format("{} needed", then)
-                         : fmt::format("{} in use, {} more requested", used.at(resource), amount),
-             users.empty() ? "" : fmt::format("; most is used by {}", users)));
+        Fail(Code::kNoCapacity, "{} quota exceeded in namespace {}: {}{}", NounOf(resource), name,
+             amount == 0 ? fmt::format("{0}{2} needed, {1}{2} allowed", then, limit->second, unit)
+                         : fmt::format("{0} of {1}{3} used, {2}{3} more requested",
+                                       used.at(resource), limit->second, amount, unit),
+             users.empty() ? "" : fmt::format("; used by {}", users)));
   }
   return {};
 }

@@ -13,8 +13,11 @@ namespace sf::store {
 /// CheckLimits().
 inline constexpr const char* kFailedInstances = "failed";
 
-/// Returns the name of a resource for messages, with its unit.
+/// Returns the name of a resource as it stands before "quota" or "budget" in a message.
 std::string_view NounOf(std::string_view resource);
+
+/// Returns the unit of a resource with a leading space, or an empty text if it is a count.
+std::string_view UnitOf(std::string_view resource);
 
 /// Locks the namespace against its deletion, and returns its limits. If it has any, no other
 /// transaction can take room in it until this one ends. kNotFound.

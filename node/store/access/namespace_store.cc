@@ -127,7 +127,7 @@ Result<void> InsertNamespace(Session& session, const NamespaceId& name) {
       " VALUES (?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
       name);
   if (!inserted && inserted.error().code == Code::kConflict)
-    return Fail(Code::kConflict, "namespace {} exists already", name);
+    return Fail(Code::kConflict, "namespace {} already exists", name);
   if (!inserted) return tl::unexpected(inserted.error());
   return DisownDeleted(session, name);
 }
@@ -228,7 +228,7 @@ Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const Namespac
     Limits limits = TRY(store::EffectiveBudget(session, parent));
     if (limits.empty()) {
       return Fail(Code::kInvalid,
-                  "namespace {0} has no budget, so it can have no children; give it one with: sf "
+                  "namespace {0} has no budget, so it cannot have children; set one with: sf "
                   "namespace delegate {0}",
                   parent);
     }
@@ -342,8 +342,8 @@ Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& li
 Result<void> NamespaceStore::SetBudget(const NamespaceId& name, const Limits& budget) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
-      return Fail(Code::kConflict, "namespace {} is a child of {}, so it can have no budget", name,
-                  parent);
+      return Fail(Code::kConflict, "namespace {} is a child of {}, so it cannot have a budget",
+                  name, parent);
     }
     if (budget.empty()) {
       TRY(CheckHasNoChildren(session, name));
@@ -385,8 +385,8 @@ Result<std::map<NamespaceId, std::set<NamespaceId>>> NamespaceStore::Children() 
 Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reach) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
-      return Fail(Code::kConflict, "namespace {} inherits its reach; set that of its parent {}",
-                  name, parent);
+      return Fail(Code::kConflict, "namespace {} inherits its reach; set it on its parent {}", name,
+                  parent);
     }
     std::vector<NamespaceId> family = TRY(ChildrenOf(session, name));
     family.push_back(name);

@@ -56,13 +56,13 @@ Result<CurrentPicture::Rows> CurrentPicture::Await(Clock::duration age, Heartbea
   if (heartbeats == Heartbeats::kNeeded)
     needed.heartbeats = Clock::now() - std::min<Clock::duration>(age, kMaxHeartbeatAge);
   while (as_of_.Precede(needed)) {
-    if (away_) return Fail(Code::kUnavailable, "the database does not answer");
+    if (away_) return Fail(Code::kUnavailable, "the database is unavailable");
     Request(needed);
-    if (!reading_) return Fail(Code::kUnavailable, "the rows are not read any more");
+    if (!reading_) return Fail(Code::kUnavailable, "the database cache has stopped updating");
     done_.wait(lock);
   }
   if (picture_->cluster.id != cluster_id_) {
-    return Fail(Code::kConflict, "the database belongs to another cluster than {}", cluster_id_);
+    return Fail(Code::kConflict, "the database does not belong to cluster {}", cluster_id_);
   }
   Rows rows = picture_;
   lock.unlock();
@@ -97,7 +97,7 @@ void CurrentPicture::Tick() {
 }
 
 void CurrentPicture::AddMetrics(Metrics& metrics) const {
-  metrics.Gauge("shakenfist_database_up", "Whether the database answered when it was last asked.",
+  metrics.Gauge("shakenfist_database_up", "Whether the database responded to the last query.",
                 [this] { return away() ? 0 : 1; });
   metrics.Gauge("shakenfist_backup_timestamp_seconds",
                 "Time of the cluster's last complete backup with all files; 0 if there is none.",

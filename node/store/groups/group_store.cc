@@ -48,10 +48,10 @@ Result<void> CheckNames(Session& session, const Group& group) {
                          group.name_space, group.name + "-%", group.uuid))) {
     const std::int64_t number = MemberNumber(group, row.Text(0));
     if (number == 0 || number > group.keep) continue;
-    return Because(
-        Reason::kNameInUse,
-        Fail(Code::kConflict,
-             "there is an instance {} already, which would be the name of a member", row.Text(0)));
+    return Because(Reason::kNameInUse,
+                   Fail(Code::kConflict,
+                        "instance {} already exists, and the group needs that name for a member",
+                        row.Text(0)));
   }
   return {};
 }
@@ -143,7 +143,7 @@ Result<Group> GroupStore::Create(const Group& wanted) {
         wanted.ready_by);
     if (!inserted && inserted.error().code == Code::kConflict) {
       return Because(Reason::kNameInUse,
-                     Fail(Code::kConflict, "there is a group {} already", wanted.name));
+                     Fail(Code::kConflict, "group {} already exists", wanted.name));
     }
     if (!inserted) return tl::unexpected(inserted.error());
     return events_.Add(session, EventOf(wanted.uuid, "group created"));
@@ -204,12 +204,12 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
     // A port becomes public without being closed first.
     std::erase(group.published, PublishedPort{port.port, port.to});
     if (group.published.size() >= kMaxPorts) {
-      return Fail(Code::kInvalid, "group {} has {} published ports, which is the limit", group.name,
-                  kMaxPorts);
+      return Fail(Code::kInvalid, "group {} has reached the limit of {} published ports",
+                  group.name, kMaxPorts);
     }
     if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
       return Because(Reason::kAddressInUse,
-                     Fail(Code::kConflict, "port {} is published already", port.port));
+                     Fail(Code::kConflict, "port {} is already published", port.port));
     }
     group.published.push_back(port);
     TRY(ClaimGroupPorts(session, group, interfaces, in_cluster));
@@ -299,7 +299,8 @@ Result<void> GroupStore::Succeed(Session& session, Instance& made, const Tenure&
                         " AND group_uuid <> ? AND state <> 'deleted'",
                         group.name_space, made.spec.name, group.uuid));
   if (!twins.empty()) {
-    return Fail(Code::kConflict, "instance {} has this name, and is no member; delete it",
+    return Fail(Code::kConflict,
+                "instance {} has this name, but is not a member of the group; delete it",
                 twins[0].Text(0));
   }
   const auto before =

@@ -115,8 +115,8 @@ Result<void> CheckHasNoLastCopy(Session& session, const NodeId& node) {
   }
   return InField("force",
                  Fail(Code::kConflict,
-                      "node {0} has the last copy of {1}. While its daemon runs, repeat sf node "
-                      "drain {0} until no file is left; or accept the loss with --force",
+                      "node {0} has the last copy of {1}. With its daemon running, repeat sf node "
+                      "drain {0} until no files are left, or accept the loss with --force",
                       node, fmt::to_string(fmt::join(names, ", "))));
 }
 

@@ -32,9 +32,10 @@ Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
     } else if (row.Text(2) == name) {
       return Because(
           Reason::kNameInUse,
-          InField("name", Fail(Code::kConflict,
-                               "{} has a snapshot {} already; delete it, or choose another name",
-                               instance.spec.name, name)));
+          InField("name",
+                  Fail(Code::kConflict,
+                       "{} already has a snapshot named {}; delete it, or choose another name",
+                       instance.spec.name, name)));
     }
   }
   return {};

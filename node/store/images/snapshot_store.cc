@@ -40,8 +40,11 @@ Result<void> CheckHasQuotaLeft(Session& session, const NamespaceId& name) {
       name, name));
   if (rows.empty()) return {};
   const std::int64_t limit = rows[0].Integer(0);
-  return CheckLimits(session, name, {{"disk", limit}},
-                     {{"disk", rows[0].Integer(1) >= limit ? 1 : 0}});
+  const bool is_full = rows[0].Integer(1) >= limit;
+  auto fits = CheckLimits(session, name, {{"disk", limit}}, {{"disk", is_full ? 1 : 0}});
+  if (!fits && is_full && fits.error().code == Code::kNoCapacity)
+    fits.error().message += "; a snapshot counts as 1 GB until its size is known";
+  return fits;
 }
 
 }  // namespace
@@ -51,14 +54,15 @@ Result<void> LockForSnapshot(Session& session, const Instance& instance) {
   const auto rows =
       TRY(session.Query("SELECT state FROM instances WHERE uuid = ? FOR UPDATE", instance.uuid));
   if (rows.empty() || rows[0].Text(0) != "created") {
-    return Fail(Code::kNotReady, "instance {} is not created", instance.uuid);
+    return Fail(Code::kNotReady, "instance {} is not in the state created", instance.uuid);
   }
   const auto busy = TRY(session.Query(
       fmt::format("SELECT 1 FROM snapshots s WHERE s.instance_uuid = ? AND {} LIMIT 1", kUnderWay),
       instance.uuid));
   if (!busy.empty()) {
-    return Because(Reason::kLocked,
-                   Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid));
+    return Because(
+        Reason::kLocked,
+        Fail(Code::kConflict, "a snapshot of instance {} is in progress", instance.uuid));
   }
   // If it fails after the end of the instance, the disks go to lost-found.
   TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
@@ -138,7 +142,7 @@ Result<void> SnapshotStore::Claim(const InstanceId& instance) {
       "UPDATE snapshots SET state = 'creating' WHERE instance_uuid = ? AND state = 'initial'",
       instance));
   if (claimed > 0) return {};
-  return sf::Fail(Code::kConflict, "no snapshot of instance {} is wanted any more", instance);
+  return sf::Fail(Code::kConflict, "instance {} no longer has a pending snapshot", instance);
 }
 
 Result<void> SnapshotStore::RecordProgress(const InstanceId& instance, std::int64_t bytes,

@@ -18,11 +18,10 @@ Result<Upload> UploadStore::Create(const NamespaceId& name_space, const NodeId& 
                           name_space));
     if (space.empty()) return Fail(Code::kNotFound, "namespace {} not found", name_space);
     if (space[0].Integer(0) >= most) {
-      return Fail(
-          Code::kNoCapacity,
-          "namespace {} has {} uploads under way, which is the limit: delete one that is not"
-          " going on (GET /upload lists them, DELETE /upload/UUID deletes one)",
-          name_space, space[0].Integer(0));
+      return Fail(Code::kNoCapacity,
+                  "namespace {} has reached the limit of {} uploads in progress: delete an "
+                  "abandoned one (GET /upload lists them, DELETE /upload/UUID deletes one)",
+                  name_space, most);
     }
     TRY(
         session.Execute("INSERT INTO uploads (uuid, namespace, node, created_at)"

@@ -45,7 +45,7 @@ Result<AgentOperation> ReadOperation(const Row& row, std::size_t first_column = 
 }
 
 tl::unexpected<Error> HasEnded(const AgentOperationId& id) {
-  return Fail(Code::kConflict, "agent operation {} has ended", id);
+  return Fail(Code::kConflict, "agent operation {} has already finished", id);
 }
 
 Event EventOf(const AgentOperation& operation, std::string message) {
@@ -92,7 +92,7 @@ Result<void> MakeRoomForOperation(Session& session, const InstanceId& instance) 
       instance));
   if (counts.at(0).Integer(1) >= AgentOperationStore::kMostUnfinished) {
     return Fail(Code::kNoCapacity,
-                "instance {} has {} agent operations waiting, which is the limit", instance,
+                "instance {} has reached the limit of {} pending agent operations", instance,
                 AgentOperationStore::kMostUnfinished);
   }
   return counts[0].Integer(0) < kMostKept ? Result<void>() : ForgetOldest(session, instance);

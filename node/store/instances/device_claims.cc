@@ -30,13 +30,13 @@ Result<void> CheckMayHaveDevices(const NamespaceId& name_space, const Limits& li
   if (limit == limits.end() && name_space == kSystemNamespace) return {};
   const std::int64_t most = limit == limits.end() ? 0 : limit->second;
   if (std::cmp_less_equal(count, most)) return {};
-  auto refusal = Because(
-      Reason::kQuotaExceeded,
-      InField("devices",
-              Fail(Code::kNoCapacity,
-                   "the limit of namespace {0} for devices is {1}; an administrator raises it "
-                   "with: sf namespace limit {0} --devices {2}",
-                   name_space, most, count)));
+  auto refusal =
+      Because(Reason::kQuotaExceeded,
+              InField("devices",
+                      Fail(Code::kNoCapacity,
+                           "device quota exceeded in namespace {0}: {2} requested, {1} allowed; an "
+                           "administrator can raise it with: sf namespace limit {0} --devices {2}",
+                           name_space, most, count)));
   return WithShortage(Shortage::kPermanent, std::move(refusal));
 }
 

@@ -142,7 +142,7 @@ Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placem
   }
   return WithShortage(
       ShortageOfNode(reason),
-      Because(reason, sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals)));
+      Because(reason, sf::Fail(Code::kNoCapacity, "no node has capacity left: {}", refusals)));
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const Creation& creation,
@@ -202,15 +202,16 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
     std::int64_t wanted, used, limit;
   };
   const Room rooms[] = {
-      {"cpus", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
+      {"CPUs", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
       {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead,
        used[0].Integer(1), node[0].Integer(1)},
       {"GB of disk", DiskTotalGb(wanted) + kept_gb, used[0].Integer(2), node[0].Integer(2)},
   };
   for (const Room& room : rooms) {
     if (room.wanted > 0 && room.used + room.wanted > room.limit) {
-      return sf::Fail(Code::kNoCapacity, "node {} has no room for {} {}: {} of {} are taken",
-                      wanted.node, room.wanted, room.noun, room.used, room.limit);
+      return sf::Fail(Code::kNoCapacity,
+                      "not enough capacity on node {}: {} of {} {} in use, {} more needed",
+                      wanted.node, room.used, room.limit, room.noun, room.wanted);
     }
   }
   return {};
@@ -321,7 +322,8 @@ Result<std::optional<Instance>> InstanceStore::FindRepeated(const std::string& i
       idempotency_key));
   if (rows.empty()) return std::nullopt;
   if (rows[0].Text(1) == body_digest) return TRY(Find(InstanceId(rows[0].Text(0))));
-  return sf::Fail(Code::kConflict, "this Idempotency-Key was used with another body");
+  return sf::Fail(Code::kConflict,
+                  "this Idempotency-Key was already used with a different request body");
 }
 
 }  // namespace sf::store

@@ -126,7 +126,8 @@ Result<void> InstanceStore::Claim(const InstanceId& id) {
   const bool changed = TRY(database_.OnOneConnection<bool>(
       [&](Session& session) { return ChangeState(session, id, Transition::kClaim); }));
   // Its owner has deleted it, or it has failed.
-  if (!changed) return sf::Fail(Code::kConflict, "instance {} is no longer to be built", id);
+  if (!changed)
+    return sf::Fail(Code::kConflict, "instance {} is no longer waiting to be built", id);
   return {};
 }
 
@@ -242,7 +243,8 @@ Result<void> InstanceStore::Lock(const Instance& instance) {
       TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND version = ? FOR UPDATE",
                           instance.uuid, instance.version));
   if (!same.empty()) return {};
-  return sf::Fail(Code::kNotReady, "instance {} has just changed; try again", instance.uuid);
+  return sf::Fail(Code::kNotReady, "instance {} was modified concurrently; try again",
+                  instance.uuid);
 }
 
 // The stored description may have fields of a newer release, which must stay.

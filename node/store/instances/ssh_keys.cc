@@ -12,7 +12,8 @@ Result<void> RecordRemainingSshKeys(Database& database, EventStore& events,
                         " version = version + 1 WHERE uuid = ? AND version = ?",
                         remaining, instance.uuid, instance.version));
     if (changed == 0)
-      return Fail(Code::kNotReady, "instance {} has just changed; try again", instance.spec.name);
+      return Fail(Code::kNotReady, "instance {} was modified concurrently; try again",
+                  instance.spec.name);
     return events.Add(session, {.object_type = "instance",
                                 .object = instance.uuid.value,
                                 .message = "SSH key removed from the settings"});

@@ -57,14 +57,13 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
   const auto address = IpAddress::Parse(wanted);
   if (!address) return Fail(Code::kInvalid, "{:.40} is not an IPv4 address", wanted);
   if (!block.Contains(*address)) {
-    return Fail(Code::kInvalid,
-                "{} cannot be given to an instance in {}, network {}: it is outside that block",
-                wanted, ToString(block), network.uuid);
+    return Fail(Code::kInvalid, "{} is outside {}, the netblock of network {}", wanted,
+                ToString(block), network.uuid);
   }
   if (!block.IsForInstances(*address)) {
     return Fail(Code::kInvalid,
-                "{:.40} cannot be given to an instance in {}, network {}: the first two addresses "
-                "and the last one are reserved",
+                "{:.40} cannot be assigned: the first two addresses and the last address of {} "
+                "(network {}) are reserved",
                 wanted, ToString(block), network.uuid);
   }
   if (network.in_use.contains(*address)) {
@@ -136,7 +135,7 @@ Result<std::string> TakeFloatingAddress(Session& session, std::string_view owner
       (taken.error().reason == Reason::kAddressInUse || taken.error().code == Code::kInvalid))
     taken = TakeAddress(session, floating, "", owner);
   if (!taken && taken.error().code == Code::kNoCapacity) {
-    taken.error().message = "all floating addresses are taken";
+    taken.error().message = "all floating addresses are in use";
   }
   return taken;
 }

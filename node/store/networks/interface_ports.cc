@@ -51,7 +51,7 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
     for (const PublishedPort& taken : ParsePublished(row.Text(0))) {
       if (std::ranges::count(ports, taken.port, &PublishedPort::port) == 0) continue;
       return Because(Reason::kAddressInUse,
-                     Fail(Code::kConflict, "port {} is published already", taken.port));
+                     Fail(Code::kConflict, "port {} is already published", taken.port));
     }
   }
   return {};
@@ -91,15 +91,15 @@ Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int po
   const auto offered = TRY(PortRanges::Parse(rows.empty() ? "" : rows[0].Text(0)));
   if (!offered.Contains(port)) {
     return Fail(Code::kConflict,
-                "port {} cannot be public: the nodes offer {}. An administrator names the ports "
-                "with sf-node setup --publish",
+                "port {} cannot be public (ports that the nodes offer: {}). An administrator can "
+                "set them with sf-node setup --publish",
                 port, offered.empty() ? "none" : offered.Text());
   }
   const auto granted = TRY(PortRanges::Parse(rows[0].Text(1)));
   if (owner != kSystemNamespace && !granted.Contains(port)) {
     return Fail(Code::kForbidden,
-                "port {} is not granted to namespace {}, which has {}. An administrator grants it "
-                "with sf namespace public-ports",
+                "port {} is not granted to namespace {} (granted ports: {}). An administrator can "
+                "grant it with sf namespace public-ports",
                 port, owner, granted.empty() ? "none" : granted.Text());
   }
   TRY(LockNetwork(session, kFloatingNetwork));
@@ -110,7 +110,7 @@ Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int po
   if (taken.empty()) return {};
   return Because(
       Reason::kAddressInUse,
-      Fail(Code::kConflict, "port {} is public already, for another instance or group", port));
+      Fail(Code::kConflict, "public port {} is already in use by another instance or group", port));
 }
 
 Result<void> ClaimGroupPorts(Session& session, const Group& group,
@@ -154,12 +154,12 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PublishedPort&
     if (std::erase(published, PublishedPort{port.port, port.to}) > 0)
       TRY(SetPublished(session, interface));
     if (published.size() >= kMaxPorts) {
-      return Fail(Code::kInvalid, "interface {} has {} published ports, which is the limit", id,
+      return Fail(Code::kInvalid, "interface {} has reached the limit of {} published ports", id,
                   kMaxPorts);
     }
     const LockedNetwork network = TRY(LockNetwork(session, interface.network));
     if (!network.provide_nat || interface.ipv4.empty()) {
-      return Fail(Code::kInvalid, "interface {} has no {}, so no port of it can be published", id,
+      return Fail(Code::kInvalid, "interface {} has no {}, so its ports cannot be published", id,
                   network.provide_nat ? "address" : "NAT in its network (provide_nat)");
     }
     TRY(CheckPortsAreFree(session, interface.network, {port}, in_cluster));

@@ -61,7 +61,7 @@ Result<void> CheckFloats(const LockedNetwork& network) {
   if (network.provide_nat) return {};
   if (network.lan)
     return Fail(Code::kInvalid,
-                "network {} is on a LAN, which reaches its instances without floating addresses",
+                "network {} is on a LAN, where instances are reachable without floating addresses",
                 network.name);
   return Fail(
       Code::kInvalid,
@@ -268,7 +268,7 @@ Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec&
     instance.interfaces =
         TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ? AND f.live = 1", {id.value}));
     if (instance.interfaces.size() >= kMaxInterfaces) {
-      return Fail(Code::kInvalid, "instance {} has {} interfaces, which is the limit", id,
+      return Fail(Code::kInvalid, "instance {} has reached the limit of {} interfaces", id,
                   kMaxInterfaces);
     }
     if (spec.floating) TRY(CheckAddressLimit(session, id));
@@ -277,7 +277,7 @@ Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec&
     // The node uses the MAC address to see whether an interface is plugged in.
     for (const Interface& other : instance.interfaces) {
       if (other.mac == made.mac) {
-        return Fail(Code::kConflict, "instance {} has the MAC address {} already", id, made.mac);
+        return Fail(Code::kConflict, "instance {} already has the MAC address {}", id, made.mac);
       }
     }
     made.state = "initial";

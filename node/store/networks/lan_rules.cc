@@ -51,7 +51,7 @@ Result<void> CheckRangeIsFree(Session& session, const NetworkId& id, const Lan& 
     if (other.uuid == id || !other.lan) continue;
     std::string name = fmt::format("network {} in namespace {}", other.name, other.name_space);
     if (other.state == NetworkState::kDeleteWait)
-      name += ", which stays until its instances are deleted";
+      name += ", which is kept until its instances are deleted";
     if (lan.range.Overlaps(other.lan->range))
       return refuse(fmt::format("overlaps {} of {}", ToString(other.lan->range), name));
     if (lan.range.Contains(other.lan->router)) return refuse("contains the router of " + name);
@@ -88,8 +88,8 @@ Result<void> CheckReachHolds(Session& session, const NamespaceId& name) {
       name));
   if (lans.empty()) return {};
   return Fail(Code::kConflict,
-              "namespace {} cannot have both a list in reach and the network {} on a LAN, whose "
-              "guests pass no gateway that could enforce the list",
+              "namespace {} cannot have both a reach list and the LAN network {}, which has no "
+              "gateway that could enforce the list",
               name, lans[0].Text(0));
 }
 

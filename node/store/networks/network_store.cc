@@ -66,7 +66,7 @@ Result<void> CheckNotFloating(Session& session, const Netblock& netblock) {
       continue;
     }
     return Fail(Code::kInvalid,
-                "netblock {} is a part of the floating network {}: choose one outside of it",
+                "netblock {} is inside the floating network {}: choose one outside it",
                 ToString(netblock), ToString(floating));
   }
   return {};
@@ -85,7 +85,7 @@ Result<void> CheckFloatingChange(Session& session, const Netblock& old, const Ne
   const auto taken = TRY(
       session.Query("SELECT 1 FROM addresses WHERE network_uuid = ? LIMIT 1", kFloatingNetwork));
   if (taken.empty()) return {};
-  if (!wanted.Overlaps(old)) return refuse("lacks the addresses that are in use");
+  if (!wanted.Overlaps(old)) return refuse("does not contain the addresses that are in use");
   // Some nodes may still have the value from before it grew.
   if (wanted.size() < old.size()) return refuse("is only a part of it");
   for (const Netblock& own : host_networks) {
@@ -116,7 +116,7 @@ Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
            wanted.name, wanted.name_space, kFloatingNetwork))) {
     if (row.Integer(1) != 0)
       return Because(Reason::kNameInUse,
-                     Fail(Code::kConflict, "there is a network {} already", wanted.name));
+                     Fail(Code::kConflict, "network {} already exists", wanted.name));
     if (const auto block = Netblock::Parse(row.Text(0))) used.push_back(*block);
   }
   const auto nth = [](int n) {
@@ -282,7 +282,7 @@ Result<Network> NetworkStore::Find(const NetworkId& id) const {
 
 Result<void> NetworkStore::Delete(const NetworkId& id, bool wait) {
   if (id == kFloatingNetwork) {
-    return Fail(Code::kForbidden, "the network floating is built in and cannot be deleted");
+    return Fail(Code::kForbidden, "the floating network is built in and cannot be deleted");
   }
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const LockedNetwork network = TRY(LockNetwork(session, id));
@@ -319,8 +319,10 @@ Result<void> NetworkStore::SetLan(const NetworkId& id, const Lan& lan) {
                           " AND address NOT BETWEEN ? AND ? LIMIT 1",
                           id, range.first.value, range.last.value));
     if (!outside.empty()) {
-      return InField("range", Fail(Code::kConflict, "range leaves {} for instances, but one has {}",
-                                   ToString(range), outside[0].Text(0)));
+      return InField("range",
+                     Fail(Code::kConflict,
+                          "range would limit instances to {}, but an instance has the address {}",
+                          ToString(range), outside[0].Text(0)));
     }
     TRY(WriteLan(session, id, lan));
     return NoteChange(
@@ -420,7 +422,7 @@ Result<void> NetworkStore::SetDnsRecord(const NetworkId& id, const DnsRecord& re
     const auto others = TRY(session.Query(
         "SELECT COUNT(*) FROM dns_records WHERE network_uuid = ? AND name <> ?", id, record.name));
     if (others.at(0).Integer(0) >= kMaxDnsRecords) {
-      return Fail(Code::kNoCapacity, "network {} has {} DNS records, and can have no more", id,
+      return Fail(Code::kNoCapacity, "network {} has reached the limit of {} DNS records", id,
                   kMaxDnsRecords);
     }
     TRY(

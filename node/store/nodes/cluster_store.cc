@@ -13,7 +13,7 @@ std::string HostOf(const std::string& ip) { return fmt::format("{}:{}", ip, kOwn
 constexpr int kLifetime = 3600;              // seconds
 constexpr int kRemembered = 30 * 24 * 3600;  // seconds, to explain why one is refused
 constexpr std::size_t kDigestBytes = 32;
-constexpr const char* kAskForAnother = "for a new one, run sudo sf-node setup on a node";
+constexpr const char* kAskForAnother = "to get a new one, run sudo sf-node setup on a node";
 
 std::string DigestOf(const std::string& secret) { return HexDigest(secret, kDigestBytes); }
 
@@ -32,7 +32,7 @@ Result<std::string> ClusterStore::GetOrMake(std::string_view name, const std::st
 
 Result<std::string> ClusterStore::Get(std::string_view name) const {
   const auto rows = TRY(database_.Query("SELECT value FROM cluster WHERE name = ?", name));
-  if (rows.empty()) return Fail(Code::kNotFound, "there is no cluster setting {}", name);
+  if (rows.empty()) return Fail(Code::kNotFound, "cluster setting {} does not exist", name);
   return rows.front().Text(0);
 }
 
@@ -40,7 +40,7 @@ Result<void> ClusterStore::Replace(std::string_view name, const std::string& fro
                                    const std::string& to) {
   if (TRY(database_.Execute("UPDATE cluster SET value = ? WHERE name = ? AND value = ?", to, name,
                             from)) == 0) {
-    return Fail(Code::kConflict, "somebody else has changed the cluster setting {}", name);
+    return Fail(Code::kConflict, "cluster setting {} was modified concurrently", name);
   }
   return {};
 }
@@ -121,14 +121,17 @@ Result<void> JoinTokenStore::Use(const std::string& secret, const NodeId& node) 
   const auto rows =
       TRY(database_.Query("SELECT used_by FROM join_tokens WHERE digest = ?", digest));
   if (rows.empty()) {
-    return Fail(Code::kForbidden, "this cluster has not made the token, or has withdrawn it; {}",
+    return Fail(Code::kForbidden,
+                "the token was not issued by this cluster, or has been revoked; {}",
                 kAskForAnother);
   }
   const std::string& used_by = rows.front().Text(0);
   if (used_by.empty()) {
-    return Fail(Code::kForbidden, "the token has expired after an hour; {}", kAskForAnother);
+    return Fail(Code::kForbidden, "the token has expired (tokens are valid for one hour); {}",
+                kAskForAnother);
   }
-  return Fail(Code::kForbidden, "the token was used by node {}, and is valid once; {}", used_by,
+  return Fail(Code::kForbidden,
+              "the token was already used by node {}, and can only be used once; {}", used_by,
               kAskForAnother);
 }
 

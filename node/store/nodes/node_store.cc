@@ -180,12 +180,11 @@ Result<std::string> NodesOlderThan(Session& session, int step) {
 Result<void> NodeStore::CheckAllKnow(int step) const {
   const std::string names = TRY(OlderThan(step));
   if (names.empty()) return {};
-  return Because(
-      Reason::kUpgradeNeeded,
-      Fail(Code::kConflict,
-           "these nodes have an older release, which would ignore that: {}. Upgrade them, or "
-           "delete them if they are gone",
-           names));
+  return Because(Reason::kUpgradeNeeded,
+                 Fail(Code::kConflict,
+                      "these nodes run an older release that does not support this feature: {}. "
+                      "Upgrade them, or delete them if they no longer exist",
+                      names));
 }
 
 Result<void> NodeStore::SetState(const NodeId& node, std::string_view state) {

@@ -48,7 +48,7 @@ Result<void> WriteSharedSecrets(Database& database, SharedSecrets& secrets) {
   const auto write = [&](Session& session) -> Result<void> {
     if (TRY(session.Execute("UPDATE cluster SET value = ? WHERE name = ? AND value = ?", next,
                             kRotation, secrets.rotation)) == 0)
-      return Fail(Code::kConflict, "another sf-node rotate-secrets runs at the same time");
+      return Fail(Code::kConflict, "another sf-node rotate-secrets is already running");
     for (const auto& [name, value] : SecretSettings(secrets)) {
       TRY(value->empty()
               ? session.Execute("DELETE FROM cluster WHERE name = ?", name)
@@ -68,8 +68,8 @@ Result<void> WriteSharedSecrets(Database& database, SharedSecrets& secrets) {
 Result<void> CheckNoRotation(Database& database) {
   if (TRY(ReadSharedSecrets(database)).token_secret.spare.empty()) return {};
   return Fail(Code::kConflict,
-              "the cluster is changing its secrets: wait for sudo sf-node rotate-secrets, or "
-              "repeat it if it was interrupted");
+              "the cluster is rotating its secrets: wait for sudo sf-node rotate-secrets to "
+              "finish, or run it again if it was interrupted");
 }
 
 }  // namespace sf::store

@@ -76,10 +76,10 @@ Error ToError(const sql::SQLException& e) {
   if (number == kDuplicateKey) return {Code::kConflict, e.what()};
   switch (Classify(number)) {
     case Failure::kServerGone:
-      return {Code::kUnavailable, fmt::format("the database does not answer: {}", e.what())};
+      return {Code::kUnavailable, fmt::format("the database is unavailable: {}", e.what())};
     case Failure::kRefused:
       return {Code::kUnavailable,
-              fmt::format("the database takes no more connections from here: {}", e.what())};
+              fmt::format("the database refuses further connections from this host: {}", e.what())};
     case Failure::kDeadlock:
       return {Code::kUnavailable, fmt::format("the database is too busy: {}", e.what())};
     case Failure::kFull:
@@ -273,7 +273,7 @@ Result<bool> Session::Connection::CheckReady() {
   if (status["wsrep_ready"] == "ON") return true;
   last_failure = Failure::kServerGone;
   Close();
-  return Fail(Code::kUnavailable, "the database does not answer: it is not ready there");
+  return Fail(Code::kUnavailable, "the database is unavailable: the replica is not ready");
 }
 
 sql::Connection& Session::Connection::Live() const {
@@ -376,9 +376,9 @@ Result<void> Session::Connection::Commit() {
   // The server may have committed before the connection broke. So the commit is not retried, and
   // the caller has to read the row, as after a crash.
   last_failure = Failure::kOther;
-  return WithUnknownOutcome(
-      Fail(Code::kUnavailable,
-           "the database was lost during a commit; the change may or may not have been made"));
+  return WithUnknownOutcome(Fail(Code::kUnavailable,
+                                 "the database connection was lost during a commit; the change may "
+                                 "or may not have been made"));
 }
 
 void Session::Connection::Rollback() {

@@ -249,7 +249,7 @@ struct Database::Pool {
     connection.last_failure = Failure::kRefused;  // if it never is this thread's turn
     Server& server = *known.servers.at(which);
     Result<void> opened = *server.refusal.Read();
-    if (opened) opened = Fail(Code::kUnavailable, "the database does not answer");
+    if (opened) opened = Fail(Code::kUnavailable, "the database is unavailable");
     server.gate.Pass(std::min(deadline, Clock::now() + options.connect_timeout), [&] {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
       opened =
@@ -427,34 +427,33 @@ Clock::time_point Database::last_commit() const {
 void Database::AddMetrics(Metrics& metrics) const {
   const Pool& pool = *pool_;
   metrics.Histogram("shakenfist_database_statement_seconds",
-                    "Time that each statement took, with the way to the database and back.",
+                    "Duration of each statement, including the round trip to the database.",
                     pool.counters.statements);
   metrics.Histogram("shakenfist_database_connect_seconds",
-                    "Time that each attempt to connect to the database took.",
-                    pool.counters.connects);
+                    "Duration of each attempt to connect to the database.", pool.counters.connects);
   metrics.Gauge("shakenfist_database_round_trip_seconds",
-                "Time of a ping to the host of the database that this node uses.",
+                "Ping time to the database host that this node uses.",
                 [this] { return std::chrono::duration<double>(round_trip()).count(); });
   metrics.Counter("shakenfist_database_commits_total", "Changes committed by the database.",
                   pool.counters.commits);
   metrics.Counter("shakenfist_database_failures_total",
-                  "Statements, and attempts to connect, that the database failed; those that met a "
-                  "deadlock, as a rule, are made again.",
+                  "Failed statements and connection attempts; statements that hit a deadlock are "
+                  "usually retried.",
                   "reason",
                   {{"deadlock", pool.counters.deadlocks},
                    {"gone", pool.counters.gone},
                    {"full", pool.counters.full}});
-  metrics.Gauge("shakenfist_database_connections_in_use", "Connections that somebody uses now.",
+  metrics.Gauge("shakenfist_database_connections_in_use", "Connections currently in use.",
                 [&pool] { return static_cast<double>(pool.InUse()); });
-  metrics.Gauge("shakenfist_database_connections_limit", "Connections that there may be.",
+  metrics.Gauge("shakenfist_database_connections_limit", "Maximum number of connections.",
                 [&pool] { return static_cast<double>(pool.options.connections); });
   metrics.Counter("shakenfist_database_connection_waits_total",
-                  "Calls that had to wait for a connection, as all were in use.", pool.waits);
+                  "Requests that had to wait for a free connection.", pool.waits);
   metrics.Counter("shakenfist_database_connection_timeouts_total",
-                  "Those of them that waited in vain.", pool.timeouts);
+                  "Requests that timed out waiting for a free connection.", pool.timeouts);
   metrics.Gauge("shakenfist_database_host_in_use",
-                "Which host of the database this node reads and writes.", pool.used);
-  metrics.Gauge("shakenfist_database_hosts", "Hosts of the database, whether they answer or not.",
+                "Which database host this node reads from and writes to.", pool.used);
+  metrics.Gauge("shakenfist_database_hosts", "Database hosts, whether available or not.",
                 [this] { return static_cast<double>(host_count()); });
   metrics.Gauge("shakenfist_database_replicas",
                 "Replicas of the database that are synced or in use; 0 with one host.",
@@ -464,7 +463,7 @@ void Database::AddMetrics(Metrics& metrics) const {
 Result<void> Database::CheckEnclosing() const {
   const Failure failure = Session::Connection::Of(*enclosing_).last_failure;
   if (failure != Failure::kDeadlock && !IsAway(failure)) return {};
-  return Fail(Code::kUnavailable, "the database has ended the transaction");
+  return Fail(Code::kUnavailable, "the database aborted the transaction");
 }
 
 // Once the server has ended the enclosing transaction, each further statement would be committed

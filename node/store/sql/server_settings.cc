@@ -61,7 +61,8 @@ SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& op
     const std::string& galera = found["wsrep_on"];
     Add(report.text, fmt::format("wsrep_on={}", galera.empty() ? "missing" : galera));
     if (galera != "ON") {
-      Add(report.advice, "name one host only in SQL_URL, or make its hosts one Galera cluster");
+      Add(report.advice,
+          "specify only one host in SQL_URL, or join its hosts into one Galera cluster");
     }
   }
   return report;

@@ -18,7 +18,7 @@ constexpr EventsEndpoint EventsAt(std::string_view path, Access access = Access:
   return {{.id = "list{}Events",
            .method = kGet,
            .path = path,
-           .summary = "Events, the newest first",
+           .summary = "List events, newest first",
            .access = access}};
 }
 
@@ -35,22 +35,22 @@ constexpr MetadataEndpoints MetadataAt(std::string_view entry, Access access = A
   return {.get = {{.id = "get{}Metadata",
                    .method = kGet,
                    .path = all,
-                   .summary = "Its metadata",
+                   .summary = "Get the metadata",
                    .access = access}},
           .add = {{.id = "add{}Metadata",
                    .method = kPost,
                    .path = all,
-                   .summary = "Set an entry of the metadata",
+                   .summary = "Set a metadata entry",
                    .access = access}},
           .set = {{.id = "set{}Metadata",
                    .method = kPut,
                    .path = entry,
-                   .summary = "Set an entry of the metadata",
+                   .summary = "Set a metadata entry",
                    .access = access}},
           .remove = {{.id = "delete{}Metadata",
                       .method = kDelete,
                       .path = entry,
-                      .summary = "Delete an entry of the metadata. A missing entry is no error.",
+                      .summary = "Delete a metadata entry. A missing entry is not an error.",
                       .access = access}}};
 }
 

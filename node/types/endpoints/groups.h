@@ -19,81 +19,81 @@ inline constexpr Endpoint<ListScope, std::vector<GroupView>> kListGroups = {
     {.id = "listGroups",
      .method = kGet,
      .path = "/groups",
-     .summary = "Your groups",
+     .summary = "List your groups",
      .is_scoped = true}};
 
 inline constexpr Endpoint<GroupCreate, GroupView> kCreateGroup = {
     {.id = "createGroup",
      .method = kPost,
      .path = "/groups",
-     .summary = "Create a group. The cluster makes its instances, and replaces those that fail or "
-                "disappear, with fresh disks.",
+     .summary = "Create a group. The cluster creates its instances, and replaces those that fail "
+                "or disappear, with fresh disks.",
      .is_scoped = true,
      .errors = {409}}};
 
 inline constexpr Endpoint<Scope, GroupView> kGetGroup = {
-    {.id = "getGroup", .method = kGet, .path = "/groups/{ref}", .summary = "A group"}};
+    {.id = "getGroup", .method = kGet, .path = "/groups/{ref}", .summary = "Get a group"}};
 
 inline constexpr Endpoint<GroupChange, GroupView> kChangeGroup = {
     {.id = "changeGroup",
      .method = kPost,
      .path = "/groups/{ref}",
-     .summary = "Change a group. What is absent stays, and null removes a field of `instance`. Its "
-                "instances are replaced one by one, each when the last one is ready.",
+     .summary =
+         "Update a group. Omitted fields are unchanged, and null removes a field of `instance`. "
+         "Instances are replaced one at a time, each after the previous one is ready.",
      .errors = {409}}};
 
 inline constexpr Endpoint<GroupUpdate, ChangeView> kUpdateGroup = {
     {.id = "updateGroup",
      .method = kPut,
      .path = "/groups/{ref}",
-     .summary =
-         "Make a group as a whole request says. Members that differ are replaced one by one.",
+     .summary = "Update a group to match a complete request. Members that differ are replaced one "
+                "at a time.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, std::vector<std::string>> kDeleteGroup = {
     {.id = "deleteGroup",
      .method = kDelete,
      .path = "/groups/{ref}",
-     .summary = "Delete a group with its instances; returns their UUIDs",
+     .summary = "Delete a group and its instances; returns their UUIDs",
      .example = R"(["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"])"}};
 
 inline constexpr Endpoint<Empty, GroupView> kRollGroup = {
     {.id = "rollGroup",
      .method = kPost,
      .path = "/groups/{ref}/roll",
-     .summary = "Replace all instances one by one, with fresh disks and the newest images"}};
+     .summary = "Replace all instances one at a time, with fresh disks and the newest images"}};
 
 inline constexpr Endpoint<Empty, GroupView> kUndoGroupChange = {
     {.id = "undoGroupChange",
      .method = kPost,
      .path = "/groups/{ref}/undo",
-     .summary = "Go back to the last `instance` with which the group was complete",
+     .summary = "Roll back to the last `instance` with which the group was complete",
      .errors = {409}}};
 
 inline constexpr Endpoint<TakeRequest, InstanceView> kTakeMember = {
     {.id = "takeMember",
      .method = kPost,
      .path = "/groups/{ref}/take",
-     .summary = "Take a ready instance out of the group, which makes another one. It keeps its "
-                "addresses and disks. 503 if none is ready. With ssh_key, its agent adds the key: "
-                "see GET /instances/{ref}/agentoperations.",
+     .summary = "Take a ready instance out of the group, which creates a replacement. The instance "
+                "keeps its addresses and disks. 503 if none is ready. With ssh_key, its agent adds "
+                "the key: see GET /instances/{ref}/agentoperations.",
      .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<PublishRequest, PortView> kPublishGroupPort = {
     {.id = "publishGroupPort",
      .method = kPost,
      .path = "/groups/{ref}/ports",
-     .summary = "Open a port to the outside. New connections are spread over the ready instances "
-                "of the group.",
+     .summary =
+         "Publish a port of a group. New connections are balanced across its ready instances.",
      .errors = {409}}};
 
 inline constexpr Endpoint<PublishRequest, PortView> kPublishPublicGroupPort = {
     {.id = "publishPublicGroupPort",
      .method = kPost,
      .path = "/groups/{ref}/public-ports",
-     .summary = "Publish a port of a group, and let each node answer it at its own address. 403 if "
-                "it is not granted to the namespace; 409 if the nodes do not offer it, or if it is "
-                "public already.",
+     .summary = "Publish a port of a group on each node's own address. 403 if it is not granted to "
+                "the namespace; 409 if the nodes do not offer it, or if it is already public.",
      .errors = {403, 409}}};
 
 inline constexpr Endpoint<Empty, void> kUnpublishGroupPort = {

@@ -20,17 +20,16 @@ inline constexpr Endpoint<ImageQuery, std::vector<ImageView>> kListImageNames = 
     {.id = "listImageNames",
      .method = kGet,
      .path = "/images",
-     .summary =
-         "The images that a disk can have as its base. A bare name means the first of: a short "
-         "name, your label, your upload, an image that your parent or system shares, a short name "
-         "that is a fallback.",
+     .summary = "List the images that a disk can be based on. A bare name resolves to the first "
+                "of: a short name, your label, your upload, an image that your parent or system "
+                "shares, a fallback short name.",
      .is_scoped = true}};
 
 inline constexpr Endpoint<Scope, ImageView> kGetImage = {
     {.id = "getImage",
      .method = kGet,
      .path = "/images/{name}",
-     .summary = "The image that a name means. The 404 lists near names.",
+     .summary = "Resolve a name to an image. A 404 lists similar names.",
      .is_scoped = true}};
 
 inline constexpr Endpoint<ImageAdd, ImageView> kAddImage = {
@@ -38,8 +37,8 @@ inline constexpr Endpoint<ImageAdd, ImageView> kAddImage = {
      .method = kPut,
      .path = "/images/{name}",
      .summary =
-         "Make a name mean a disk image. A name that exists gets a new version. While the file is "
-         "inspected, the answer is 406: repeat the call. A file that is no disk image is a 409.",
+         "Store a disk image under a name. An existing name gets a new version. 406 while the file "
+         "is being inspected: retry the request. 409 if the file is not a disk image.",
      .repeat = Repeat::kSafe,
      .is_scoped = true,
      .errors = {406, 409, 507}}};
@@ -48,7 +47,7 @@ inline constexpr Endpoint<ArtifactQuery, std::vector<ArtifactView>> kListArtifac
     {.id = "listArtifacts",
      .method = kGet,
      .path = "/artifacts",
-     .summary = "The artifacts that you can use; with node, only those on that node",
+     .summary = "List the artifacts that you can use; with node, only those on that node",
      .is_scoped = true}};
 
 inline constexpr Endpoint<CacheRequest, ArtifactView> kCacheArtifact = {
@@ -56,7 +55,7 @@ inline constexpr Endpoint<CacheRequest, ArtifactView> kCacheArtifact = {
      .method = kPost,
      .path = "/artifacts",
      .summary = "Fetch a file from a URL, or check the URL for a newer version. Any file is "
-                "accepted; whether it is an image is checked when a disk is made from it. With "
+                "accepted; whether it is an image is checked when a disk is created from it. With "
                 "shared, an existing artifact is shared, too.",
      .is_scoped = true,
      .errors = {403, 404}}};
@@ -70,8 +69,10 @@ inline constexpr Endpoint<DeleteAllRequest, std::vector<std::string>> kDeleteAll
      .is_scoped = true,
      .example = R"(["44bb2c5e-6d0e-4b06-8f07-0b3b1f0f7a01"])"}};
 
-inline constexpr Endpoint<Empty, ArtifactView> kGetArtifact = {
-    {.id = "getArtifact", .method = kGet, .path = "/artifacts/{ref}", .summary = "An artifact"}};
+inline constexpr Endpoint<Empty, ArtifactView> kGetArtifact = {{.id = "getArtifact",
+                                                                .method = kGet,
+                                                                .path = "/artifacts/{ref}",
+                                                                .summary = "Get an artifact"}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kDeleteArtifact = {
     {.id = "deleteArtifact",
@@ -83,7 +84,7 @@ inline constexpr Endpoint<Empty, std::vector<VersionView>> kListArtifactVersions
     {.id = "listArtifactVersions",
      .method = kGet,
      .path = "/artifacts/{ref}/versions",
-     .summary = "The versions of an artifact, the oldest first"}};
+     .summary = "List the versions of an artifact, oldest first"}};
 
 inline constexpr Endpoint<MaxVersionsRequest, void> kSetMaxVersions = {
     {.id = "setMaxVersions",
@@ -101,26 +102,30 @@ inline constexpr Endpoint<Empty, ArtifactView> kShareArtifact = {
     {.id = "shareArtifact",
      .method = kPost,
      .path = "/artifacts/{ref}/share",
-     .summary = "Share an artifact of system with all namespaces, or one of a namespace with a "
-                "budget with its children",
+     .summary = "Share an artifact: system shares with all namespaces, and a namespace with a "
+                "budget shares with its children",
      .errors = {403}}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kUnshareArtifact = {
     {.id = "unshareArtifact",
      .method = kPost,
      .path = "/artifacts/{ref}/unshare",
-     .summary = "Share it no more",
+     .summary = "Stop sharing an artifact",
      .errors = {403}}};
 
 inline constexpr Endpoint<Empty, std::vector<UploadView>> kListUploads = {
-    {.id = "listUploads", .method = kGet, .path = "/upload", .summary = "Your unfinished uploads"}};
+    {.id = "listUploads",
+     .method = kGet,
+     .path = "/upload",
+     .summary = "List your unfinished uploads"}};
 
 inline constexpr Endpoint<UploadCreate, UploadView> kCreateUpload = {
     {.id = "createUpload",
      .method = kPost,
      .path = "/upload",
-     .summary = "Begin an upload. The node that answers stores its data. With size and name, "
-                "errors of POST /artifacts/upload/{name} are found before the data is sent.",
+     .summary = "Start an upload. The node that receives this request stores the data. With size "
+                "and name, errors that POST /artifacts/upload/{name} would return are reported "
+                "before the data is sent.",
      .errors = {403, 404, 413, 507}}};
 
 inline constexpr Endpoint<Empty, void> kDeleteUpload = {
@@ -154,7 +159,7 @@ inline constexpr Endpoint<UploadFinish, ArtifactView> kFinishUpload = {
     {.id = "finishUpload",
      .method = kPost,
      .path = "/artifacts/upload/{name}",
-     .summary = "Make an upload or an existing blob the newest version of an artifact",
+     .summary = "Add an upload or an existing blob as the newest version of an artifact",
      .is_scoped = true,
      .errors = {409, 507}}};
 
@@ -165,8 +170,10 @@ inline constexpr Endpoint<LabelRequest, ArtifactView> kSetLabel = {
      .summary = "Set a label for a blob. Disks use it as label:NAME.",
      .errors = {507}}};
 
-inline constexpr Endpoint<Empty, ArtifactView> kGetLabel = {
-    {.id = "getLabel", .method = kGet, .path = "/label/{name}", .summary = "A label of yours"}};
+inline constexpr Endpoint<Empty, ArtifactView> kGetLabel = {{.id = "getLabel",
+                                                             .method = kGet,
+                                                             .path = "/label/{name}",
+                                                             .summary = "Get one of your labels"}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kDeleteLabel = {
     {.id = "deleteLabel",
@@ -185,30 +192,30 @@ inline constexpr Endpoint<Empty, ArtifactView> kGetLabelInNamespace = {
     {.id = "getLabelInNamespace",
      .method = kGet,
      .path = "/label/{namespace}/{name}",
-     .summary = "A label of a namespace"}};
+     .summary = "Get a label in a namespace"}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kDeleteLabelInNamespace = {
     {.id = "deleteLabelInNamespace",
      .method = kDelete,
      .path = "/label/{namespace}/{name}",
-     .summary = "Delete a label of a namespace"}};
+     .summary = "Delete a label in a namespace"}};
 
 inline constexpr Endpoint<BlobQuery, std::vector<BlobView>> kListBlobs = {
     {.id = "listBlobs",
      .method = kGet,
      .path = "/blobs",
-     .summary = "All blobs, or those on one node",
+     .summary = "List all blobs, or those on one node",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, BlobView> kGetBlob = {
-    {.id = "getBlob", .method = kGet, .path = "/blobs/{uuid}", .summary = "A blob"}};
+    {.id = "getBlob", .method = kGet, .path = "/blobs/{uuid}", .summary = "Get a blob"}};
 
 inline constexpr Endpoint<ByteRangeQuery, Bytes> kDownloadBlob = {
     {.id = "downloadBlob",
      .method = kGet,
      .path = "/blobs/{uuid}/data",
      .summary =
-         "The content of a blob, from any node that has it. Range may ask for one part of it",
+         "Download a blob from any node that has it. The Range header may request a single range",
      .has_etag = true,
      .media_type = "application/octet-stream",
      .latency = Latency::kTransfer}};
@@ -217,8 +224,8 @@ inline constexpr Endpoint<Empty, std::optional<std::string>> kGetBlobChecksum = 
     {.id = "getBlobChecksum",
      .method = kGet,
      .path = "/blobs/{uuid}/checksum/{algorithm}",
-     .summary = "A checksum of the blob as it was uploaded or fetched. Null for sha1 and xxh128, "
-                "which are not computed",
+     .summary = "Get a checksum of the blob as it was uploaded or fetched. Null for sha1 and "
+                "xxh128, which are not computed",
      .example = R"("7b309ae13ec662a003790bcd6085b6bd5495479d21adf328373dee2fc6434704")",
      .latency = Latency::kTransfer}};
 
@@ -226,7 +233,7 @@ inline constexpr Endpoint<Empty, std::optional<BlobView>> kFindBlob = {
     {.id = "findBlob",
      .method = kGet,
      .path = "/blob_checksums/sha512/{digest}",
-     .summary = "The blob with this SHA-512, or null"}};
+     .summary = "Find the blob with this SHA-512; null if there is none"}};
 
 inline constexpr auto kListArtifactEvents = EventsAt("/artifacts/{ref}/events");
 inline constexpr auto kArtifactMetadata = MetadataAt("/artifacts/{ref}/metadata/{key}");

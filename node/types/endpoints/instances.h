@@ -21,7 +21,7 @@ inline constexpr Endpoint<InstanceQuery, std::vector<InstanceView>> kListInstanc
     {.id = "listInstances",
      .method = kGet,
      .path = "/instances",
-     .summary = "Your instances",
+     .summary = "List your instances",
      .is_scoped = true,
      .has_etag = true}};
 
@@ -30,7 +30,7 @@ inline constexpr Endpoint<NewInstanceRequest, InstanceView> kCreateInstance = {
      .method = kPost,
      .path = "/instances",
      .summary = "Create an instance. It is placed on a node, which then builds it. Names need not "
-                "be unique: send an Idempotency-Key header to repeat the call safely.",
+                "be unique: send an Idempotency-Key header to retry the request safely.",
      .repeat = Repeat::kWithKey,
      .is_scoped = true,
      .errors = {404, 406, 409, 507},
@@ -48,7 +48,7 @@ inline constexpr Endpoint<Scope, InstanceView> kGetInstance = {
     {.id = "getInstance",
      .method = kGet,
      .path = "/instances/{ref}",
-     .summary = "An instance. A deleted one can be read by its UUID for an hour.",
+     .summary = "Get an instance. A deleted one can be read by its UUID for an hour.",
      .can_wait = true}};
 
 inline constexpr Endpoint<Scope, InstanceView> kDeleteInstance = {
@@ -63,7 +63,7 @@ inline constexpr Endpoint<DeadlineRequest, InstanceView> kSetDeleteAfter = {
      .method = kPost,
      .path = "/instances/{ref}/deleteafter",
      .summary =
-         "Have an instance deleted in this many seconds from now; null: only when somebody asks",
+         "Schedule an instance for deletion this many seconds from now; null cancels the schedule",
      .errors = {406, 409}}};
 
 inline constexpr Endpoint<Empty, void> kRenewLease = {
@@ -79,25 +79,25 @@ inline constexpr Endpoint<InstanceUpdate, ChangeView> kUpdateInstance = {
     {.id = "updateInstance",
      .method = kPut,
      .path = "/instances/{ref}",
-     .summary = "Make an instance as a whole request says: in place if that is possible, and else "
-                "by a successor. An omitted field has its default; addresses, MAC addresses and "
-                "unnamed open ports are kept.",
+     .summary = "Update an instance to match a complete request: in place if possible, otherwise "
+                "by replacing it. Omitted fields get their defaults; addresses, MAC addresses and "
+                "unspecified open ports are kept.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<InstanceRebuild, InstanceView> kRebuildInstance = {
     {.id = "rebuildInstance",
      .method = kPost,
      .path = "/instances/{ref}/rebuild",
-     .summary = "Replace an instance by one with fresh disks and a new UUID, and with the same "
-                "name and interfaces. Images and room are checked first: 406 while an image is "
-                "fetched or inspected.",
+     .summary = "Replace an instance with one that has fresh disks and a new UUID, but the same "
+                "name and interfaces. Images and capacity are checked first: 406 while an image is "
+                "being fetched or inspected.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, std::vector<InterfaceView>> kListInstanceInterfaces = {
     {.id = "listInstanceInterfaces",
      .method = kGet,
      .path = "/instances/{ref}/interfaces",
-     .summary = "The interfaces of an instance, in order"}};
+     .summary = "List the interfaces of an instance, in order"}};
 
 inline constexpr Endpoint<InterfaceAdd, InterfaceView> kAddInterface = {
     {.id = "addInterface",
@@ -111,28 +111,28 @@ inline constexpr Endpoint<ConsoleQuery, Bytes> kGetConsoleLog = {
     {.id = "getConsoleLog",
      .method = kGet,
      .path = "/instances/{ref}/consoledata",
-     .summary = "The end of the serial console's output; answered by the instance's node",
+     .summary = "Get the end of the serial console log; served by the instance's node",
      .media_type = "text/plain"}};
 
 inline constexpr Endpoint<Empty, void> kClearConsoleLog = {
     {.id = "clearConsoleLog",
      .method = kDelete,
      .path = "/instances/{ref}/consoledata",
-     .summary = "Clear the log of the serial console"}};
+     .summary = "Clear the serial console log"}};
 
 inline constexpr Endpoint<Empty, std::vector<SnapshotView>> kListSnapshots = {
     {.id = "listSnapshots",
      .method = kGet,
      .path = "/instances/{ref}/snapshot",
      .summary =
-         "The snapshots of an instance, the oldest first. Failed ones are listed for an hour."}};
+         "List the snapshots of an instance, oldest first. Failed ones are listed for an hour."}};
 
 inline constexpr Endpoint<SnapshotRequest, std::map<std::string, AskedSnapshot>> kTakeSnapshot = {
     {.id = "takeSnapshot",
      .method = kPost,
      .path = "/instances/{ref}/snapshot",
      .summary = "Take a snapshot of the first disk, of one disk, or of all disks at the same "
-                "moment. Returns the future snapshots by device, or nothing if there is no such "
+                "moment. Returns the pending snapshots by device, or nothing if there is no such "
                 "disk. Only one snapshot can be taken at a time.",
      .errors = {406, 409, 507}}};
 
@@ -140,8 +140,8 @@ inline constexpr Endpoint<Empty, Bytes> kGetViewerFile = {
     {.id = "getViewerFile",
      .method = kGet,
      .path = "/instances/{ref}/vdiconsolehelper",
-     .summary = "A file with which virt-viewer opens the screen. It is valid for five minutes, or "
-                "until the next one is made. Answered by the instance's node.",
+     .summary = "Get a virt-viewer file that opens the screen. It is valid for five minutes, or "
+                "until the next one is created. Served by the instance's node.",
      .access = Access::kControl,
      .errors = {406, 409},
      .media_type = "application/x-virt-viewer",
@@ -151,9 +151,9 @@ inline constexpr Endpoint<TicketRequest, TicketView> kCreateTicket = {
     {.id = "createTicket",
      .method = kPost,
      .path = "/instances/{ref}/ticket",
-     .summary = "Ask for a stream of bytes to the instance. Returns a path that is valid once, for "
-                "30 s: GET it at any node with WebSocket. A close frame with a code other than "
-                "1000 has the reason.",
+     .summary = "Request a byte stream to the instance. Returns a single-use path that is valid "
+                "for 30 s: open it as a WebSocket on any node. A close frame with a code other "
+                "than 1000 contains the reason.",
      .repeat = Repeat::kSafe,
      .form = Form::kRead,
      .errors = {406, 409}}};
@@ -162,8 +162,8 @@ inline constexpr Endpoint<Empty, Bytes> kOpenStream = {
     {.id = "openStream",
      .method = kGet,
      .path = "/streams/{ticket}",
-     .summary = "Open a stream that was asked for with POST /instances/{ref}/ticket. Needs "
-                "WebSocket, and no token.",
+     .summary = "Open a stream that was requested with POST /instances/{ref}/ticket. Requires "
+                "WebSocket, but no token.",
      .access = Access::kPublic,
      .errors = {401, 409, 426, 503},
      .media_type = "text/plain",
@@ -173,15 +173,15 @@ inline constexpr Endpoint<ListScope, std::vector<PresentUsageView>> kListInstanc
     {.id = "listInstanceUsage",
      .method = kGet,
      .path = "/usage",
-     .summary = "The newest usage of your running instances on all nodes, the busiest first",
+     .summary = "Get the latest usage of your running instances on all nodes, busiest first",
      .is_scoped = true}};
 
 inline constexpr Endpoint<Empty, UsageView> kGetInstanceUsage = {
     {.id = "getInstanceUsage",
      .method = kGet,
      .path = "/instances/{ref}/usage",
-     .summary = "CPU, memory, disk and network usage in the last hour, in samples 20 s apart; "
-                "answered by the instance's node"}};
+     .summary = "Get CPU, memory, disk and network usage for the last hour, sampled every 20 s; "
+                "served by the instance's node"}};
 
 inline constexpr Endpoint<Empty, std::string> kTakeScreenshot = {
     {.id = "takeScreenshot",
@@ -205,7 +205,7 @@ inline constexpr Endpoint<Empty, void> kRebootInstance = {
 inline constexpr Endpoint<Empty, void> kResetInstance = {{.id = "resetInstance",
                                                           .method = kPost,
                                                           .path = "/instances/{ref}/reboothard",
-                                                          .summary = "Reset it",
+                                                          .summary = "Hard-reset the instance",
                                                           .errors = {406, 409},
                                                           .latency = Latency::kGuest}};
 
@@ -213,7 +213,7 @@ inline constexpr Endpoint<PowerOffRequest, void> kPowerOffInstance = {
     {.id = "powerOffInstance",
      .method = kPost,
      .path = "/instances/{ref}/poweroff",
-     .summary = "Switch the instance off without asking its operating system",
+     .summary = "Power off the instance without shutting down its operating system",
      .errors = {406, 409},
      .latency = Latency::kGuest}};
 
@@ -229,14 +229,14 @@ inline constexpr Endpoint<Empty, void> kShutDownInstance = {
 inline constexpr Endpoint<Empty, void> kPowerOnInstance = {{.id = "powerOnInstance",
                                                             .method = kPost,
                                                             .path = "/instances/{ref}/poweron",
-                                                            .summary = "Switch it on",
+                                                            .summary = "Power on the instance",
                                                             .errors = {406, 409},
                                                             .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kPauseInstance = {{.id = "pauseInstance",
                                                           .method = kPost,
                                                           .path = "/instances/{ref}/pause",
-                                                          .summary = "Stop its processors",
+                                                          .summary = "Pause the instance",
                                                           .errors = {406, 409},
                                                           .latency = Latency::kGuest}};
 

@@ -14,24 +14,24 @@ inline constexpr Endpoint<Empty, std::vector<InstancePortView>> kListInstancePor
     {.id = "listInstancePorts",
      .method = kGet,
      .path = "/instances/{ref}/ports",
-     .summary = "The published ports of an instance"}};
+     .summary = "List the published ports of an instance"}};
 
 inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishInstancePort = {
     {.id = "publishInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/ports",
-     .summary = "Publish a port of an instance: others reach it, with TCP and UDP, at the floating "
+     .summary = "Publish a port of an instance. It is reachable over TCP and UDP at the floating "
                 "gateway of its network, or at PUBLISH_ADDRESS if the cluster has one. 409 if the "
-                "port is published already.",
+                "port is already published.",
      .errors = {406, 409}}};
 
 inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishPublicInstancePort = {
     {.id = "publishPublicInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/public-ports",
-     .summary = "Publish a port of an instance, and let each node answer it at its own address. "
-                "403 if it is not granted to the namespace; 409 if the nodes do not offer it, or "
-                "if it is public already.",
+     .summary =
+         "Publish a port of an instance on each node's own address. 403 if it is not granted to "
+         "the namespace; 409 if the nodes do not offer it, or if it is already public.",
      .errors = {403, 406, 409}}};
 
 inline constexpr Endpoint<Empty, void> kUnpublishInstancePort = {
@@ -43,20 +43,20 @@ inline constexpr Endpoint<Empty, void> kUnpublishInstancePort = {
 inline constexpr Endpoint<Empty, InterfaceView> kGetInterface = {{.id = "getInterface",
                                                                   .method = kGet,
                                                                   .path = "/interfaces/{uuid}",
-                                                                  .summary = "An interface"}};
+                                                                  .summary = "Get an interface"}};
 
 inline constexpr Endpoint<FloatRequest, void> kFloatInterface = {
     {.id = "floatInterface",
      .method = kPost,
      .path = "/interfaces/{uuid}/float",
-     .summary = "Give the interface a floating address, or change which ports are open at it",
+     .summary = "Assign a floating address to the interface, or change its open ports",
      .errors = {403, 406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, void> kDefloatInterface = {
     {.id = "defloatInterface",
      .method = kPost,
      .path = "/interfaces/{uuid}/defloat",
-     .summary = "Take the floating address away",
+     .summary = "Release the floating address",
      .errors = {406, 409}}};
 
 inline constexpr auto kInterfaceMetadata = MetadataAt("/interfaces/{uuid}/metadata/{key}");

@@ -25,14 +25,14 @@ inline constexpr Endpoint<Empty, std::vector<NamespaceView>> kListNamespaces = {
     {.id = "listNamespaces",
      .method = kGet,
      .path = "/auth/namespaces",
-     .summary = "The namespaces that you manage, with your children"}};
+     .summary = "List the namespaces that you manage, including your children"}};
 
 inline constexpr Endpoint<NamespaceCreate, NamespaceView> kCreateNamespace = {
     {.id = "createNamespace",
      .method = kPost,
      .path = "/auth/namespaces",
-     .summary = "Create a namespace, optionally with a key. If it exists already, it is returned "
-                "unchanged. A child begins with a limit of 0 for each resource in the budget.",
+     .summary = "Create a namespace, optionally with a key. If it already exists, it is returned "
+                "unchanged. A child starts with a limit of 0 for each resource in the budget.",
      .access = Access::kParent,
      .errors = {403, 409, 507}}};
 
@@ -40,7 +40,7 @@ inline constexpr Endpoint<Empty, NamespaceView> kGetNamespace = {
     {.id = "getNamespace",
      .method = kGet,
      .path = "/auth/namespaces/{name}",
-     .summary = "A namespace. A deleted one can be read for some seconds."}};
+     .summary = "Get a namespace. A deleted one can be read for a few seconds."}};
 
 inline constexpr Endpoint<Empty, Empty> kDeleteNamespace = {
     {.id = "deleteNamespace",
@@ -64,35 +64,36 @@ inline constexpr Endpoint<Empty, std::vector<std::string>> kListKeys = {
     {.id = "listKeys",
      .method = kGet,
      .path = "/auth/namespaces/{name}/keys",
-     .summary = "The names of its keys",
+     .summary = "List the key names of a namespace",
      .example = R"(["deploy", "ci"])"}};
 
 inline constexpr Endpoint<Empty, std::vector<KeyView>> kListKeyHistory = {
     {.id = "listKeyHistory",
      .method = kGet,
      .path = "/auth/namespaces/{name}/key-history",
-     .summary = "Its keys, with their rights, who has set them, and their last use"}};
+     .summary =
+         "List the keys of a namespace, with their permissions, who set them, and their last use"}};
 
 inline constexpr Endpoint<Empty, KeyGrantsView> kGetKeyGrants = {
     {.id = "getKeyGrants",
      .method = kGet,
      .path = "/auth/namespaces/{name}/key-history/{key}",
-     .summary = "The keys and trusts that this key has set"}};
+     .summary = "List the keys and trusts that this key has set"}};
 
 inline constexpr Endpoint<PublicPortsRequest, NamespaceView> kSetNamespacePublicPorts = {
     {.id = "setNamespacePublicPorts",
      .method = kPut,
      .path = "/auth/namespaces/{name}/public-ports",
-     .summary =
-         "Set the ports that the namespace may make public. Ports that are public already stay so.",
+     .summary = "Set the ports that the namespace may make public. Ports that are already public "
+                "stay public.",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<ReachRequest, NamespaceView> kSetNamespaceReach = {
     {.id = "setNamespaceReach",
      .method = kPut,
      .path = "/auth/namespaces/{name}/reach",
-     .summary =
-         "Set the most that the networks of the namespace and of its children may reach outside",
+     .summary = "Limit the external destinations that the networks of the namespace and its "
+                "children may reach",
      .access = Access::kAdmin,
      .errors = {409}}};
 
@@ -100,8 +101,8 @@ inline constexpr Endpoint<LimitsRequest, NamespaceView> kSetLimits = {
     {.id = "setLimits",
      .method = kPut,
      .path = "/auth/namespaces/{name}/limits",
-     .summary = "Limit what the namespace may take. Null removes a limit, and an absent one stays. "
-                "What exceeds a new limit stays as well.",
+     .summary = "Set the quota of the namespace. Null removes a limit; omitted limits are "
+                "unchanged. Existing resources that exceed a new limit are kept.",
      .access = Access::kParent,
      .errors = {403, 409, 507}}};
 
@@ -109,8 +110,9 @@ inline constexpr Endpoint<BudgetRequest, NamespaceView> kSetBudget = {
     {.id = "setBudget",
      .method = kPut,
      .path = "/auth/namespaces/{name}/budget",
-     .summary = "Let the namespace have children, whose quotas together fit this budget. Null "
-                "removes a limit, and an absent one stays. Without any, it has no budget.",
+     .summary =
+         "Allow the namespace to have children, whose combined quotas must fit this budget. Null "
+         "removes a limit; omitted limits are unchanged. With no limits, it has no budget.",
      .access = Access::kAdmin,
      .errors = {409, 507}}};
 
@@ -118,9 +120,9 @@ inline constexpr Endpoint<NamedKeyRequest, std::string> kAddKey = {
     {.id = "addKey",
      .method = kPost,
      .path = "/auth/namespaces/{name}/keys",
-     .summary = "Add or replace a key. Tokens of a replaced key become invalid. A key that can "
-                "only read, or that expires, can neither make nor delete keys, nor change trust. "
-                "But an expiring key may change the keys of children, which then expire no later.",
+     .summary = "Add or replace a key. Tokens of a replaced key become invalid. A read-only or "
+                "expiring key cannot create or delete keys, or change trust. However, an expiring "
+                "key may change the keys of children, which then expire no later than it does.",
      .errors = {403},
      .example = R"("deploy")"}};
 
@@ -128,7 +130,8 @@ inline constexpr Endpoint<NamedKeyRequest, std::string> kReplaceKey = {
     {.id = "replaceKey",
      .method = kPut,
      .path = "/auth/namespaces/{name}/keys",
-     .summary = "Replace an existing key. It keeps its rights and its end, unless they are given.",
+     .summary =
+         "Replace an existing key. It keeps its permissions and expiry unless they are specified.",
      .errors = {403},
      .example = R"("deploy")"}};
 
@@ -136,7 +139,7 @@ inline constexpr Endpoint<KeyRequest, std::string> kReplaceNamedKey = {
     {.id = "replaceNamedKey",
      .method = kPut,
      .path = "/auth/namespaces/{name}/keys/{key}",
-     .summary = "Replace this key. It keeps its rights and its end, unless they are given.",
+     .summary = "Replace this key. It keeps its permissions and expiry unless they are specified.",
      .errors = {403},
      .example = R"("deploy")"}};
 
@@ -144,16 +147,15 @@ inline constexpr Endpoint<Empty, KeyGrantsView> kDeleteKey = {
     {.id = "deleteKey",
      .method = kDelete,
      .path = "/auth/namespaces/{name}/keys/{key}",
-     .summary = "Delete a key. Its tokens become invalid. The keys and trusts that it has set "
-                "stay, and are returned."}};
+     .summary = "Delete a key. Its tokens become invalid. The keys and trusts that it has set are "
+                "kept, and are listed in the response."}};
 
 inline constexpr Endpoint<InvitationRequest, InvitationView> kInvite = {
     {.id = "invite",
      .method = kPost,
      .path = "/auth/namespaces/{name}/invitations",
-     .summary = "Make a random key. For an administrator or a parent, this also creates a missing "
-                "namespace "
-                "with its quota. If a step fails, nothing is made.",
+     .summary = "Generate a random key. For an administrator or a parent, this also creates a "
+                "missing namespace with its quota. If a step fails, nothing is created.",
      .errors = {403, 409, 507}}};
 
 inline constexpr Endpoint<TrustRequest, NamespaceView> kAddTrust = {
@@ -168,7 +170,7 @@ inline constexpr Endpoint<Empty, NamespaceView> kDeleteTrust = {
     {.id = "deleteTrust",
      .method = kDelete,
      .path = "/auth/namespaces/{name}/trust/{other}",
-     .summary = "Remove the trust in another namespace. system is always trusted.",
+     .summary = "Stop trusting another namespace. system is always trusted.",
      .errors = {403}}};
 
 inline constexpr auto kNamespaceMetadata = MetadataAt("/auth/namespaces/{name}/metadata/{key}");

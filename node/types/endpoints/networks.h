@@ -18,7 +18,7 @@ inline constexpr Endpoint<ListQuery, std::vector<NetworkView>> kListNetworks = {
     {.id = "listNetworks",
      .method = kGet,
      .path = "/networks",
-     .summary = "Your networks",
+     .summary = "List your networks",
      .is_scoped = true,
      .has_etag = true}};
 
@@ -26,7 +26,7 @@ inline constexpr Endpoint<NetworkCreate, NetworkView> kCreateNetwork = {
     {.id = "createNetwork",
      .method = kPost,
      .path = "/networks",
-     .summary = "Make a network",
+     .summary = "Create a network",
      .is_scoped = true,
      .errors = {404, 409, 507},
      .can_wait = true}};
@@ -44,22 +44,23 @@ inline constexpr Endpoint<NetworkUpdate, ChangeView> kUpdateNetwork = {
     {.id = "updateNetwork",
      .method = kPut,
      .path = "/networks/{ref}",
-     .summary = "Make a network as a whole request says. A network that is replaced is deleted "
-                "with its last interface.",
+     .summary = "Update a network to match a complete request. A replaced network is deleted with "
+                "its last interface.",
      .errors = {409, 507}}};
 
 inline constexpr Endpoint<ReachRequest, NetworkView> kSetNetworkReach = {
     {.id = "setNetworkReach",
      .method = kPut,
      .path = "/networks/{ref}/reach",
-     .summary = "Set what the guests of a network may reach outside. A list switches its DNS on.",
+     .summary = "Set the external destinations that the guests of a network may reach. A list "
+                "enables its DNS.",
      .errors = {409}}};
 
 inline constexpr Endpoint<Scope, NetworkView> kGetNetwork = {
     {.id = "getNetwork",
      .method = kGet,
      .path = "/networks/{ref}",
-     .summary = "A network. A deleted one can be read by its UUID for an hour.",
+     .summary = "Get a network. A deleted one can be read by its UUID for an hour.",
      .can_wait = true}};
 
 inline constexpr Endpoint<Scope, NetworkView> kDeleteNetwork = {
@@ -67,7 +68,7 @@ inline constexpr Endpoint<Scope, NetworkView> kDeleteNetwork = {
      .method = kDelete,
      .path = "/networks/{ref}",
      .summary = "Delete a network. If instances use it, its state is delete-wait until the last of "
-                "them is deleted; waits_for names them.",
+                "them is deleted; waits_for lists them.",
      .errors = {403},
      .can_wait = true}};
 
@@ -75,20 +76,21 @@ inline constexpr Endpoint<Empty, NetworkView> kUndeleteNetwork = {
     {.id = "undeleteNetwork",
      .method = kPost,
      .path = "/networks/{ref}/undelete",
-     .summary = "Keep a network that is in delete-wait. A name means the network of that name in "
-                "delete-wait."}};
+     .summary = "Cancel the deletion of a network in delete-wait. A name refers to the network of "
+                "that name in delete-wait."}};
 
 inline constexpr Endpoint<Empty, std::vector<InterfaceView>> kListNetworkInterfaces = {
     {.id = "listNetworkInterfaces",
      .method = kGet,
      .path = "/networks/{ref}/interfaces",
-     .summary = "Its interfaces"}};
+     .summary = "List the interfaces of a network"}};
 
 inline constexpr Endpoint<Empty, std::vector<AddressView>> kListAddresses = {
     {.id = "listAddresses",
      .method = kGet,
      .path = "/networks/{ref}/addresses",
-     .summary = "The addresses in use, with the floating addresses that lead to the network"}};
+     .summary = "List the addresses in use, including the floating addresses that forward to the "
+                "network"}};
 
 inline constexpr Endpoint<Empty, std::string> kAddRoutedAddress = {
     {.id = "addRoutedAddress",
@@ -109,7 +111,7 @@ inline constexpr Endpoint<Empty, std::vector<DnsRecordView>> kListDnsRecords = {
     {.id = "listDnsRecords",
      .method = kGet,
      .path = "/networks/{ref}/dns",
-     .summary = "The DNS records of a network. The names of instances are not among them."}};
+     .summary = "List the DNS records of a network. Instance names are not included."}};
 
 inline constexpr Endpoint<DnsRecordView, void> kSetDnsRecord = {
     {.id = "setDnsRecord",
@@ -130,7 +132,7 @@ inline constexpr Endpoint<Empty, PingView> kPing = {
     {.id = "ping",
      .method = kGet,
      .path = "/networks/{ref}/ping/{address}",
-     .summary = "The output of ping(8) to the address, run inside the network",
+     .summary = "Ping an address from inside the network; returns the output of ping(8)",
      .errors = {406},
      .latency = Latency::kGuest}};
 

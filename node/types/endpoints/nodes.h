@@ -19,15 +19,15 @@ inline constexpr Endpoint<Empty, std::map<std::string, WorkView>> kListWork = {
     {.id = "listWork",
      .method = kGet,
      .path = "/admin/locks",
-     .summary = "The running operations of all nodes, by instance/UUID, artifact/UUID/NODE, "
-                "blob/UUID/NODE and role/NAME",
+     .summary = "List the running operations of all nodes, keyed by instance/UUID, "
+                "artifact/UUID/NODE, blob/UUID/NODE and role/NAME",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, Bytes> kGetTrustedAuthorities = {
     {.id = "getTrustedAuthorities",
      .method = kGet,
      .path = "/admin/cacert",
-     .summary = "The certificate authorities of the nodes' certificates, as PEM",
+     .summary = "Get the CA certificates of the nodes, as PEM",
      .access = Access::kAdmin,
      .errors = {404},
      .media_type = "text/plain"}};
@@ -36,9 +36,9 @@ inline constexpr Endpoint<Empty, std::map<std::string, double>> kGetProcessMetri
     {.id = "getProcessMetrics",
      .method = kGet,
      .path = "/nodes/{name}/processmetrics",
-     .summary =
-         "CPU and memory usage of sf-node (process_…_sf-node) and each QEMU (process_…_qemu-UUID): "
-         "process_cpu_fraction_…, of one processor, and process_resident_bytes_…",
+     .summary = "Get CPU and memory usage of sf-node (process_…_sf-node) and each QEMU "
+                "(process_…_qemu-UUID): process_cpu_fraction_…, as a fraction of one CPU, and "
+                "process_resident_bytes_…",
      .access = Access::kAdmin,
      .example =
          R"({"process_cpu_fraction_sf-node": 0.02, "process_resident_bytes_sf-node": 41943040})"}};
@@ -47,17 +47,17 @@ inline constexpr Endpoint<Empty, UsageView> kGetNodeUsage = {
     {.id = "getNodeUsage",
      .method = kGet,
      .path = "/nodes/{name}/usage",
-     .summary = "CPU, memory, disk and network usage of the machine in the last hour. The disk is "
-                "that of STORAGE_PATH.",
+     .summary = "Get CPU, memory, disk and network usage of the machine for the last hour. The "
+                "disk is the one that contains STORAGE_PATH.",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<JoinRequest, std::map<std::string, std::string>> kJoinCluster = {
     {.id = "joinCluster",
      .method = kPost,
      .path = "/join",
-     .summary = "The options that a new node needs, among them the password of the database, for a "
-                "token of `sf-node setup`. `sf-node join` calls this. Only by HTTPS; each token is "
-                "valid once, and for an hour.",
+     .summary = "Exchange a token from `sf-node setup` for the options that a new node needs, "
+                "including the database password. Used by `sf-node join`. HTTPS only; each token "
+                "is single-use and valid for an hour.",
      .access = Access::kPublic,
      .errors = {403, 409, 503},
      .example = R"({"SQL_URL": "mysql://…", "ZONE": "default"})"}};
@@ -66,25 +66,26 @@ inline constexpr Endpoint<Empty, std::vector<GossipView>> kListMembers = {
     {.id = "listMembers",
      .method = kGet,
      .path = "/members",
-     .summary = "The members of the cluster, as this node sees them now; needs no database",
+     .summary =
+         "List the cluster members as this node currently sees them; works without the database",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, std::vector<DeviceView>> kListDevices = {
     {.id = "listDevices",
      .method = kGet,
      .path = "/devices",
-     .summary = "The PCI devices that the nodes offer to instances"}};
+     .summary = "List the PCI devices that the nodes offer to instances"}};
 
 inline constexpr Endpoint<Empty, std::vector<NodeView>> kListNodes = {{.id = "listNodes",
                                                                        .method = kGet,
                                                                        .path = "/nodes",
-                                                                       .summary = "The nodes",
+                                                                       .summary = "List the nodes",
                                                                        .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, NodeView> kGetNode = {{.id = "getNode",
                                                         .method = kGet,
                                                         .path = "/nodes/{name}",
-                                                        .summary = "A node",
+                                                        .summary = "Get a node",
                                                         .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, std::vector<InstanceView>> kDrainNode = {
@@ -92,21 +93,21 @@ inline constexpr Endpoint<Empty, std::vector<InstanceView>> kDrainNode = {
      .method = kPost,
      .path = "/nodes/{name}/drain",
      .summary = "Stop placing instances on a node, and copy the files that no undrained node has. "
-                "Returns the instances that are still there. Can be repeated.",
+                "Returns the instances that are still on it. Safe to repeat.",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, NodeView> kUndrainNode = {
     {.id = "undrainNode",
      .method = kPost,
      .path = "/nodes/{name}/undrain",
-     .summary = "Place instances on the node again",
+     .summary = "Resume placing instances on the node",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, NodeContentsView> kGetNodeContents = {
     {.id = "getNodeContents",
      .method = kGet,
      .path = "/nodes/{name}/contents",
-     .summary = "The instances and files that have yet to leave a node before it is deleted",
+     .summary = "List the instances and files that must leave a node before it is deleted",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<NodeDeletion, NodeView> kDeleteNode = {

@@ -15,14 +15,14 @@ inline constexpr Endpoint<Empty, std::vector<NamedSnapshotView>> kListNamedSnaps
     {.id = "listNamedSnapshots",
      .method = kGet,
      .path = "/instances/{ref}/named-snapshots",
-     .summary = "The named snapshots of an instance through all its rebuilds, the oldest first"}};
+     .summary = "List the named snapshots of an instance across all its rebuilds, oldest first"}};
 
 inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnapshot = {
     {.id = "takeNamedSnapshot",
      .method = kPost,
      .path = "/instances/{ref}/named-snapshots",
      .summary = "Take a snapshot of all disks and the UEFI variables, and of the TPM if the "
-                "instance is off. It stays until it is deleted.",
+                "instance is powered off. It is kept until it is deleted.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, void> kDeleteNamedSnapshot = {
@@ -35,15 +35,16 @@ inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
     {.id = "restoreInstance",
      .method = kPost,
      .path = "/instances/{ref}/restore",
-     .summary = "Replace an instance by one with the disks of a named snapshot and a new UUID. 406 "
-                "while the snapshot is under way.",
+     .summary = "Replace an instance with one that has the disks of a named snapshot and a new "
+                "UUID. 406 while the snapshot is in progress.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<NamedSnapshotQuery, std::vector<NamedSnapshotView>> kFindNamedSnapshots =
     {{.id = "findNamedSnapshots",
       .method = kGet,
       .path = "/named-snapshots",
-      .summary = "The named snapshots of all instances, also of deleted ones, the oldest first",
+      .summary =
+          "List the named snapshots of all instances, including deleted instances, oldest first",
       .is_scoped = true,
       .errors = {404}}};
 
@@ -51,8 +52,8 @@ inline constexpr Endpoint<SnapshotRestore, InstanceView> kRestoreSnapshot = {
     {.id = "restoreSnapshot",
      .method = kPost,
      .path = "/named-snapshots/{uuid}/restore",
-     .summary = "Bring back the guest of the snapshot with this artifact_uuid, also after its "
-                "deletion. Warnings name what it does not get back.",
+     .summary = "Restore the guest from the snapshot with this artifact_uuid, even if the guest "
+                "was deleted. Warnings list what is not restored.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneSnapshot = {
@@ -67,8 +68,8 @@ inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
     {.id = "undoRebuild",
      .method = kPost,
      .path = "/instances/{ref}/undo",
-     .summary = "Replace an instance by one with the disks and settings from before its last "
-                "replacement, and a new UUID. A second call undoes the first.",
+     .summary = "Replace an instance with one that has the disks and settings from before its last "
+                "replacement, and a new UUID. A second request undoes the first.",
      .errors = {406, 409, 507}}};
 
 }  // namespace sf::endpoints

@@ -20,7 +20,7 @@ inline constexpr Endpoint<Empty, Bytes> kGetHomePage = {
     {.id = "getHomePage",
      .method = kGet,
      .path = "/",
-     .summary = "The capabilities that clients look for; a browser goes on to /ui",
+     .summary = "List the capabilities that clients check for; a browser is redirected to /ui",
      .access = Access::kPublic,
      .media_type = "text/html"}};
 
@@ -75,8 +75,8 @@ inline constexpr Endpoint<AllEventsQuery, std::vector<EventView>> kListEvents = 
     {.id = "listEvents",
      .method = kGet,
      .path = "/events",
-     .summary = "The events of a namespace, or for administrators of the cluster, the newest "
-                "first. They outlive their objects.",
+     .summary = "List the events of a namespace, or of the whole cluster for administrators, "
+                "newest first. Events outlive their objects.",
      .is_scoped = true,
      .errors = {404}}};
 
@@ -84,7 +84,7 @@ inline constexpr Endpoint<Scope, StatusView> kGetStatus = {
     {.id = "getStatus",
      .method = kGet,
      .path = "/status",
-     .summary = "The problems of the cluster and its nodes; for other namespaces than system, "
+     .summary = "Get the problems of the cluster and its nodes; namespaces other than system get "
                 "their own problems and limits",
      .is_scoped = true,
      .errors = {404}}};
@@ -93,7 +93,7 @@ inline constexpr Endpoint<Empty, std::string> kCheckLiveness = {
     {.id = "checkLiveness",
      .method = kGet,
      .path = "/livez",
-     .summary = "200 while this node answers",
+     .summary = "Liveness check: 200 while this node is responding",
      .access = Access::kPublic,
      .example = R"("ok")"}};
 
@@ -101,7 +101,7 @@ inline constexpr Endpoint<Empty, std::string> kCheckReadiness = {
     {.id = "checkReadiness",
      .method = kGet,
      .path = "/readyz",
-     .summary = "200 while the database answers this node",
+     .summary = "Readiness check: 200 while this node can reach the database",
      .access = Access::kPublic,
      .errors = {503},
      .example = R"("ok")"}};
@@ -110,8 +110,8 @@ inline constexpr Endpoint<Empty, HealthView> kCheckHealth = {
     {.id = "checkHealth",
      .method = kGet,
      .path = "/healthz",
-     .summary =
-         "The problems and figures of this node. 503 if it cannot read or write the database.",
+     .summary = "Get the problems and statistics of this node. 503 if it cannot read or write the "
+                "database.",
      .access = Access::kPublic,
      .errors = {503}}};
 
@@ -119,7 +119,7 @@ inline constexpr Endpoint<Empty, Bytes> kGetAuthority = {
     {.id = "getAuthority",
      .method = kGet,
      .path = "/authority",
-     .summary = "The authorities of the nodes' certificates, as PEM; empty without API_TLS_CA",
+     .summary = "Get the CA certificates of the nodes, as PEM; empty without API_TLS_CA",
      .access = Access::kPublic,
      .media_type = "text/plain"}};
 
@@ -127,24 +127,24 @@ inline constexpr Endpoint<Empty, ClientView> kDescribeClient = {
     {.id = "describeClient",
      .method = kGet,
      .path = "/client",
-     .summary = "Where the sf of this node runs, and how to recognise this node when you fetch it",
+     .summary = "Get the platform that this node's sf binary runs on, and how to verify this node "
+                "when downloading it",
      .errors = {404}}};
 
-inline constexpr Endpoint<Empty, Bytes> kGetClient = {
-    {.id = "getClient",
-     .method = kGet,
-     .path = "/client/sf",
-     .summary = "The program sf of this node, as one file",
-     .access = Access::kPublic,
-     .errors = {404},
-     .media_type = "application/octet-stream"}};
+inline constexpr Endpoint<Empty, Bytes> kGetClient = {{.id = "getClient",
+                                                       .method = kGet,
+                                                       .path = "/client/sf",
+                                                       .summary = "Download this node's sf binary",
+                                                       .access = Access::kPublic,
+                                                       .errors = {404},
+                                                       .media_type = "application/octet-stream"}};
 
 inline constexpr Endpoint<DryRunRequest, std::vector<StepOutcome>> kTrySteps = {
     {.id = "trySteps",
      .method = kPost,
      .path = "/dry-run",
-     .summary = "Try several creations, changes and deletions together, and make none. The answer "
-                "has them in an order that works.",
+     .summary = "Validate several creations, changes and deletions together, without applying any. "
+                "The response lists them in a valid order.",
      .repeat = Repeat::kSafe,
      .form = Form::kRead,
      .errors = {404, 406, 409, 507}}};
@@ -153,8 +153,8 @@ inline constexpr Endpoint<ApplyLockRequest, void> kTakeApplyLock = {
     {.id = "takeApplyLock",
      .method = kPost,
      .path = "/apply-lock",
-     .summary = "Take the advisory lock of a namespace for 15 s, as sf apply does. It stops no "
-                "other call.",
+     .summary = "Acquire the advisory lock of a namespace for 15 s, as sf apply does. It does not "
+                "block other requests.",
      .repeat = Repeat::kSafe,
      .errors = {404, 409}}};
 
@@ -162,8 +162,8 @@ inline constexpr Endpoint<ApplyLockRequest, void> kRenewApplyLock = {
     {.id = "renewApplyLock",
      .method = kPut,
      .path = "/apply-lock",
-     .summary = "Keep the lock for another 15 s. This works also after its time, unless another "
-                "holder has had it since.",
+     .summary = "Renew the lock for another 15 s. This works even after it has expired, unless "
+                "another holder has acquired it since.",
      .repeat = Repeat::kSafe,
      .errors = {404, 409}}};
 
@@ -171,7 +171,7 @@ inline constexpr Endpoint<ApplyLockRequest, void> kReleaseApplyLock = {
     {.id = "releaseApplyLock",
      .method = kDelete,
      .path = "/apply-lock",
-     .summary = "Give up the lock, if this holder has it",
+     .summary = "Release the lock, if this holder has it",
      .repeat = Repeat::kSafe,
      .errors = {404}}};
 

@@ -10,8 +10,8 @@ inline constexpr Endpoint<KeyRemovalRequest, KeyRemovalView> kRemoveSshKey = {
     {.id = "removeSshKey",
      .method = kPost,
      .path = "/instances/{ref}/remove-key",
-     .summary = "Remove SSH keys from the settings of an instance, and have its agent remove them "
-                "from all accounts. Warnings name the places where they remain.",
+     .summary = "Remove SSH keys from the settings of an instance, and from all its accounts "
+                "through the agent. Warnings list the places where they remain.",
      .errors = {406, 409, 507}}};
 
 }  // namespace sf::endpoints

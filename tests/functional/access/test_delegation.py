@@ -94,7 +94,8 @@ class Delegation(SfCommands, ThreeNodes):
         self.assertEqual(8, self.assigned()["cpus"])
         refusal = self.limit("bob", 507, cpus=3)
         self.assertEqual("quota_exceeded", refusal["reason"])
-        self.assertIn(f"10 allowed, 11 needed; {self.name}.ann counts with the 8 that it uses", refusal["error"])
+        self.assertIn(f"11 needed, 10 allowed; {self.name}.ann is over its quota, so its usage of 8 is counted",
+                      refusal["error"])
         self.client.refused(507, "POST", f"{self.space('cat')}/invitations", {"limits": {"cpus": 3}})
         self.client.refused(404, "GET", self.space("cat"))
         self.client.refused(400, "DELETE", self.space("ann"))
@@ -180,7 +181,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.client.call("DELETE", self.space("ann"))
         made = self.admin.request("POST", SPACES, {"namespace": f"{self.name}.ann"})
         self.assertEqual(None, made.json["parent"])
-        self.assertIn("is no child", made.warning)
+        self.assertIn("is not a child", made.warning)
         self.client.refused(404, "GET", self.space("ann"))
         self.client.refused(409, "POST", SPACES, {"namespace": f"{self.name}.ann", "key_name": "k", "key": "k"})
         self.client.refused(409, "POST", f"{self.space('ann')}/invitations")
@@ -264,7 +265,7 @@ class Delegation(SfCommands, ThreeNodes):
         ann = self.invite("ann")
         self.add_image(self.client, "lab", "16M")
         self.add_image(ann, "lab", "24M")
-        self.warns(f"lab means sf://label/{ann.namespace}/lab here, and not sf://label/{self.name}/lab",
+        self.warns(f"lab refers to sf://label/{ann.namespace}/lab here, not to sf://label/{self.name}/lab",
                    "instance", "create", "client", "lab", "--namespace", ann.namespace,
                    HOME=self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -291,7 +292,7 @@ class Delegation(SfCommands, ThreeNodes):
         image.flush()
         self.sf("image", "add", "private", image.name)
         self.sf("--namespace", ann, "image", "add", "hers", image.name)
-        self.warns("made the SSH key", "instance", "create", "client", "private", "--namespace", ann,
+        self.warns("created SSH key", "instance", "create", "client", "private", "--namespace", ann,
                    HOME=self.enterContext(tempfile.TemporaryDirectory()))
         self.fails(NOT_FOUND, "instance", "show", "client")
         lab = json.dumps({"name": "lab", "networks": [{"name": "front"}]})
@@ -317,7 +318,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.sf("instance", "snapshot", box, "monday")
         self.assertIn(f"sf instance restore {box} monday", self.fails(REFUSED, "instance", "rebuild", box, "monday"))
         self.run_sf("instance", "snapshot", box)
-        self.assertIn("has no name", self.fails(REFUSED, "instance", "restore", box))
+        self.assertIn("is unnamed", self.fails(REFUSED, "instance", "restore", box))
         self.assertIn("WITHOUT A NAME", self.typed("instance", "snapshots", "--children")[1])
 
     def test_sf_still_logs_in_to_a_namespace_that_only_looks_like_a_child(self) -> None:

@@ -225,6 +225,6 @@ class FamilyRights(EveryRoute):
                 answer = self.ask_in(reader, "net.ann", route, path) if route[:2] in SCOPED else self.ask(
                     reader, route, path)
                 if route.method != "GET" or route[:2] in CONTROL:
-                    self.assertIn("can only read", self.refusal(403, answer))
+                    self.assertIn("is read-only", self.refusal(403, answer))
                 else:
                     self.assertNotIn(answer.status, (401, 403, 404, 500), answer)

@@ -264,7 +264,7 @@ class Rights(EveryRoute):
                     answer = self.ask(reader, route, path)
                     if route.method != "GET" or route[:2] in CONTROL:
                         self.assertEqual(403, answer.status, answer)
-                        self.assertIn("can only read", answer.error)
+                        self.assertIn("is read-only", answer.error)
                     elif route[:2] in ADMIN and owner is self.owner:
                         self.assertEqual(401, answer.status, answer)
                     else:
@@ -281,7 +281,8 @@ class Rights(EveryRoute):
                 ("PUT", "/keys/k", {"key": "mine"}), ("DELETE", "/keys/k", None),
                 ("POST", "/trust", {"external_namespace": "ops"}), ("DELETE", "/trust/ops", None)):
             with self.subTest(f"{method} {path}"):
-                self.assertIn("expires", guest.call(method, f"/auth/namespaces/team1{path}", body, 403)["error"])
+                self.assertIn("has an expiry time",
+                              guest.call(method, f"/auth/namespaces/team1{path}", body, 403)["error"])
         visitor = self.lesser(self.admin, f"visitor-{uuid.uuid4().hex}", expires_in=3600)
         visitor.refused(403, "POST", "/auth/namespaces", {"namespace": "mine", "key_name": "k", "key": "k"})
         visitor.refused(403, "DELETE", "/auth/namespaces/team1")

@@ -30,9 +30,9 @@ class Rotation(ThreeNodes):
             self.assertEqual(1, done.returncode, done)
             return done.stderr
 
-        self.assertIn("leave out --authority", refusal("--authority"))
+        self.assertIn("omit --authority", refusal("--authority"))
         second.stop()
-        self.assertIn(f"node {second.name} is off", refusal())
+        self.assertIn(f"node {second.name} is down", refusal())
         self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 38 WHERE name = '{second.name}'")
         self.assertIn("older release", refusal())
         self.assertEqual(before, self.settings())
@@ -57,8 +57,8 @@ class Rotation(ThreeNodes):
         said = subprocess.check_output(first.command("rotate-secrets", "--yes"), env=first.environment(None),
                                        text=True, timeout=600)
 
-        self.assertIn("The key ann-marie-1 of a deleted machine", said)
-        self.assertIn("The password of your own database", said)
+        self.assertIn("Revoked key ann-marie-1 of a deleted machine", said)
+        self.assertIn("The password of the external database", said)
         self.assertEqual({"bootstrap", f"root-{first.name}", "ci-11", "deploy-1"},
                          set(first.client().call("GET", keys)))
         self.assertEqual({401}, self.statuses(token))
@@ -81,8 +81,8 @@ class Rotation(ThreeNodes):
                  "both nodes have taken the step")
         second.stop()
         write_step("last")  # Like the real one, it leaves no spare secret in the database.
-        first.wait_problem(f"{second.name}: .*the old ones still work")
+        first.wait_problem(f"{second.name}: .*still accepts the old secrets")
         wait_for(lambda: first.figure("rotation_unfinished") == 1, 60, "the alert agrees")
         second.start()
-        wait_for(lambda: "still work" not in first.status()[1] and first.figure("rotation_unfinished") == 0, 60,
+        wait_for(lambda: "old secrets" not in first.status()[1] and first.figure("rotation_unfinished") == 0, 60,
                  "the node has caught up")

@@ -36,8 +36,8 @@ class Sharing(ThreeNodes):
         refused = [answer for answer in answers if answer.status != 200]
         self.assertEqual(40, len(refused))
         self.assertEqual({507}, {answer.status for answer in refused})
-        self.assertIn("namespace team would exceed its limit for instances: 10 allowed, 10 in use, 1 more requested; "
-                      "most is used by box-", refused[0].error)
+        self.assertIn("instance quota exceeded in namespace team: 10 of 10 used, 1 more requested; "
+                      "used by box-", refused[0].error)
         self.assertEqual(10, self.here.call("GET", "/auth/namespaces/team")["used"]["instances"])
         self.assertEqual({}, self.admin.call("PUT", path, {"instances": None})["limits"])
         for uuid in self.here.call("DELETE", "/instances", {"confirm": True}):
@@ -74,7 +74,7 @@ class Sharing(ThreeNodes):
         self.admin.call("PUT", path, {"disk": 0})
         self.assertEqual(507, self.here.request("POST", "/upload", {"size": 1}).status)
         publish = ("POST", "/artifacts/upload/late", {"upload_uuid": upload})
-        self.assertIn("GB of disk", self.here.call(*publish, 507)["error"])
+        self.assertIn("disk quota exceeded", self.here.call(*publish, 507)["error"])
         self.here.refused(409, "POST", f"/upload/{upload}", b"more")
         self.admin.call("PUT", path, {"disk": None})
         blob = self.here.call(*publish)["blob_uuid"]

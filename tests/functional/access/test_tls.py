@@ -305,9 +305,9 @@ class Https(ThreeNodes):
         self.addCleanup(trusted.write_text, trusted.read_text())
         trusted.write_text(ending)
         os.kill(node.pid, signal.SIGHUP)
-        wait_for(lambda: "the authority /CN=our cloud expires in 2 days" in self.admin.request("GET", "/status").text,
+        wait_for(lambda: "the CA /CN=our cloud expires in 2 days" in self.admin.request("GET", "/status").text,
                  20, "the status names it", node.tail)
-        self.assertIn("the authority /CN=our cloud expires soon", node.tool("check").stdout)
+        self.assertIn("the CA /CN=our cloud expires soon", node.tool("check").stdout)
         trusted.write_text(ending + self.authority.file.read_text())
         self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +ok ")
 
@@ -399,8 +399,8 @@ class Https(ThreeNodes):
         key.chmod(0o644)
         done = node.tool("run")
         self.assertEqual(1, done.returncode)
-        self.assertIn("may be read by others than its owner", done.stderr)
-        self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +FAILED .* others than its owner")
+        self.assertIn("is accessible by other users", done.stderr)
+        self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +FAILED .* accessible by other users")
         key.chmod(0o600)
         self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +ok ")
         node.start()

@@ -210,14 +210,14 @@ class Forward(ThreeNodes):
         used = self.sign()
         self.assertEqual(200, self.ask(used).status)
         now = int(time.time() * 1000)
-        for header, reason in ((used, "used before"),
-                               (self.sign(key=bytes(32)), "key of this cluster"),
+        for header, reason in ((used, "already used"),
+                               (self.sign(key=bytes(32)), "not issued by this cluster"),
                                (self.sign(at=now - 60_000), "clock"),
                                (self.sign(at=now + 60_000), "clock"),
-                               (self.sign(to=self.nodes[2].name), "is for node"),
-                               (self.sign(method="DELETE"), "not made for this request"),
-                               (self.sign(body=b"{}"), "not made for this request"),
-                               (self.sign(target="/instances"), "not made for this request"),
+                               (self.sign(to=self.nodes[2].name), "issued for node"),
+                               (self.sign(method="DELETE"), "not issued by this cluster for this request"),
+                               (self.sign(body=b"{}"), "not issued by this cluster for this request"),
+                               (self.sign(target="/instances"), "not issued by this cluster for this request"),
                                ({"Authorization": "Node x"}, "malformed")):
             answer = self.ask(header)
             self.assertEqual(401, answer.status, reason)

@@ -115,8 +115,8 @@ class Input(SfTest):
         answer = self.client.request("POST", "/instances", {
             **BLANK, "name": "dry", "dry-run": True, "networks": [], "disk": [{"size": 1, 'a"\r\nb': 1}]})
         self.client.refused(404, "GET", "/instances/dry")
-        self.assertEqual(["the field disk.a???b is unknown, and has no effect",
-                          "the field networks is unknown, and has no effect; did you mean network?"],
+        self.assertEqual(["unknown field disk.a???b is ignored",
+                          "unknown field networks is ignored; did you mean network?"],
                          re.findall('299 shakenfist "(.*?)"', answer.headers["Warning"]))
         path = f"/auth/namespaces/{self.client.namespace}"
         self.client.call("POST", f"{path}/keys", {"key_name": "look", "key": "x", "readonly": True})
@@ -127,8 +127,8 @@ class Input(SfTest):
                            "-U", user_data("packages: [git]\n"), "--delete-after", "800", "-i", __file__, "-I", SSH_KEY,
                            "--configdrive", "none")
         self.assertEqual(0, done.returncode, done)
-        for text in ("did you mean bus", "cloud-init ignores it", "means 800 seconds", "--sshkey has no effect",
-                     "configdrive is none"):
+        for text in ("did you mean bus", "cloud-init ignores it", "800 has no unit, assuming seconds",
+                     "--sshkey has no effect", "configdrive is none"):
             self.assertRegex(done.stderr, f"sf: warning: .*{text}")
 
     def test_sf_suggests_the_word_for_that_of_another_tool(self):
@@ -148,12 +148,12 @@ class Input(SfTest):
     def test_a_signature_is_in_no_log_error_or_event(self):
         uuid = self.client.create("signed", f"{self.empty}.gone?Signature=s3cret")["uuid"]
         error = self.client.wait(uuid, "error")["error_message"]
-        self.assertIn(".gone?...: the server answered 404", error)
+        self.assertIn(".gone?...: the server returned 404", error)
         self.assertNotIn("s3cret", error + self.client.history(uuid) + self.node.log.read_text())
 
     def test_errors_name_their_place(self):
         self.assertIn("line 2, column 9", self.client.refused(400, "POST", "/instances", b'{\n "a": 1,}'))
-        self.assertIn("from 1024", self.client.refused(400, "POST", "/instances", {
+        self.assertIn("between 1024", self.client.refused(400, "POST", "/instances", {
             **BLANK, "name": "v", "video": {"model": "vga", "memory": 16}}))
 
     def test_options_with_the_line_ends_of_an_old_mac(self):

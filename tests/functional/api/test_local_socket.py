@@ -116,7 +116,8 @@ class LocalSocket(ThreeNodes):
 
     def test_errors_say_what_to_do(self):
         self.assertIn("sudo sf --local needs no settings", self.refusal(USAGE, SF, "node", "list"))
-        self.assertIn("no URL and no key", self.refusal(USAGE, SF, "--local", "--key", SYSTEM_KEY, "node", "list"))
+        self.assertIn("cannot be combined with a URL or key",
+                      self.refusal(USAGE, SF, "--local", "--key", SYSTEM_KEY, "node", "list"))
         shutil.copy(SF, self.first.storage / "sf")  # The build may be in a folder that only root can enter.
         nobody = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/srv/local-1/sf")
         self.assertIn("only root may open /srv/local-1/api.sock: run the command with sudo",
@@ -143,11 +144,11 @@ class LocalSocket(ThreeNodes):
     def test_the_socket_belongs_to_the_running_daemon(self):
         path = self.first.storage / "api.sock"
         other = self.first.tool("run", options={"API_PORT": str(self.port + 10), "GOSSIP_PORT": str(self.port + 12)})
-        self.assertIn("another sf-node uses", other.stderr)
+        self.assertIn("another sf-node is using", other.stderr)
         local(self.first, "node", "list")
 
         self.first.kill()
-        self.assertIn("no node listens on", self.refusal(UNREACHABLE, SF, "--local", "node", "list"))
+        self.assertIn("no node is listening on", self.refusal(UNREACHABLE, SF, "--local", "node", "list"))
         self.first.start()
         local(self.first, "node", "list")
 

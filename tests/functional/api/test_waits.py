@@ -45,7 +45,7 @@ class Waits(ThreeNodes):
         made = pending.response()
         self.assertEqual(("created", "on"), (made.json["state"], made.json["power_state"]))
         self.assertTrue(made.json["password"])
-        self.assertEqual(['299 shakenfist "the field colour is unknown, and has no effect"'],
+        self.assertEqual(['299 shakenfist "unknown field colour is ignored"'],
                          made.headers.get_all("Warning"))
         path = f"/instances/{made.json['uuid']}"
         shown = self.client.request("GET", f"{path}?deleted=false&wait=600")
@@ -118,7 +118,7 @@ class Waits(ThreeNodes):
             await_waiting(self.node, MAX_WAITS)
             surplus = self.client.request("GET", path)
             self.assertIn(surplus.json["state"], UNFINISHED)
-            self.assertIn("which is the limit", surplus.warning)
+            self.assertIn("has reached its limit", surplus.warning)
             other = self.enterContext(Pending(self.node.client(), "GET", path))
             await_waiting(self.node, MAX_WAITS + 1)
         await_waiting(self.node, 1)

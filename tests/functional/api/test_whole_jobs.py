@@ -32,7 +32,7 @@ class Images(SfTest):
             now = self.client.call("GET", f"/images/{name}")
             self.assertEqual(("label", versions, len(newer)), (now["kind"], now["versions"], now["size"]))
         hidden = f"sf://upload/{self.client.namespace}/uploaded"
-        self.assertIn(f"uploaded has meant {hidden} until now", answer.headers["Warning"])
+        self.assertIn(f"uploaded previously referred to {hidden},", answer.headers["Warning"])
         sizes = {image["name"]: image.get("size") for image in self.client.call("GET", "/images?all=true")}
         self.assertEqual(file.stat().st_size, sizes[hidden])
 
@@ -121,4 +121,4 @@ class UnexpectedAnswers(SfTest):
             with self.subTest(command):
                 said = self.fails(UNREACHABLE, *command.split(),
                                   SHAKENFIST_API_URL=f"http://127.0.0.1:{server.server_port}")
-                self.assertIn("the node's answer is unexpected", said)
+                self.assertIn("unexpected response from the node", said)

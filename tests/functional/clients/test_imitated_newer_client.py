@@ -53,9 +53,9 @@ class NewerClient(ThreeNodes):
                                      ({"expiry": 0}, "expiry", "in the past"),
                                      ({"expiry": soon * 1000}, "expiry", "ten years"),
                                      ({"expiry": "tomorrow"}, "expiry", "not a number"),
-                                     ({"expiry": soon, "expires_in": 5}, "expiry", "only one"),
-                                     ({"expires_at": soon}, "expires_at", "send expires_in"),
-                                     ({"expiresIn": 5}, "expiresIn", "send expires_in"),
+                                     ({"expiry": soon, "expires_in": 5}, "expiry", "cannot be combined"),
+                                     ({"expires_at": soon}, "expires_at", "use expires_in"),
+                                     ({"expiresIn": 5}, "expiresIn", "use expires_in"),
                                      ({"scopes": ["instance.read"]}, "scopes", "read_only"),
                                      ({"scopes": []}, "scopes", "read_only")):
             with self.subTest(fields):

@@ -92,7 +92,7 @@ class Apply(ApplyTest):
 
         lab["instances"][0]["memory"] = lab["groups"][0]["instance"]["memory"] = 96
         lab["instances"][1]["disk"] = [{"size": "2G"}]
-        self.assertIn("add --yes", self.fails(REFUSED, "apply", self.save(lab)))
+        self.assertIn("pass --yes", self.fails(REFUSED, "apply", self.save(lab)))
         self.assertEqual(["replace instance fixed: disk", "replace instance any: memory", "change group web: instance"],
                          self.apply(lab, "--yes"))
         self.assertEqual((NOTHING, {("stranger", stranger)}), (self.apply(lab), self.uuids().items() & before.items()))
@@ -112,23 +112,24 @@ class Apply(ApplyTest):
         disk = "  disk: [{size: 1}]\n"
         for rest, said in (
                 ("", "5:3: disk is missing"),
-                ("  disc: []", "8:3: the field disc is unknown; did you mean disk"),
-                ("  disk: [{size: big}]", "8:11: size is a whole number"),
-                ("  cpus: 2", "8:3: cpus is given twice"),
+                ("  disc: []", "8:3: unknown field 'disc'; did you mean disk"),
+                ("  disk: [{size: big}]", "8:11: size must be a whole number"),
+                ("  cpus: 2", "8:3: duplicate key cpus"),
                 ("  disk: [{size: 1, bus: ide}]", "8:20: disk[0].bus"),
                 ("\tdisk: []", "8:1: "),
-                ("  disk: &x [*x]", "too deep"),
+                ("  disk: &x [*x]", "recursive alias *x"),
                 ("  disk: [{base: 'label:none'}]", "label"),
                 (disk + "  network: [{network_uuid: back}]", "9:14: network back not found"),
                 (disk + "  network: [{network_uuid: front, model: x}]", "9:35: network[0].model"),
-                (disk + "  network: [{network_uuid: front, address: 10.7.0.5}]", "9:35: 10.7.0.5 is no address"),
-                (disk + "  metadata: {a: \xe4}", "9: this line is not UTF-8")):
+                (disk + "  network: [{network_uuid: front, address: 10.7.0.5}]",
+                 "9:35: 10.7.0.5 is not a valid instance address"),
+                (disk + "  metadata: {a: \xe4}", "9: invalid UTF-8")):
             with self.subTest(rest):
                 done = self.run_sf("apply", self.save((good + rest).encode("latin-1")))
                 self.assertTrue(done.returncode and done.stderr.startswith(f"sf: {self.file}:"), done)
                 self.assertIn(said, done.stderr)
         theirs = {"name": "x", "networks": [{"name": "theirs", "netblock": "10.8.2.0/24"}]}
-        self.assertIn("was not made by this file", self.fails(USAGE, "apply", self.save(theirs)))
+        self.assertIn("was not created by this file", self.fails(USAGE, "apply", self.save(theirs)))
         self.assertEqual(["theirs"], [one["name"] for one in self.client.call("GET", "/networks")])
 
     def test_nothing_is_deleted_for_a_change_that_cannot_work(self):
@@ -141,12 +142,12 @@ class Apply(ApplyTest):
         before = self.uuids()
         self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 4})
         for one, two, network, cause in (
-                ({"cpus": 2}, {"cpus": 2}, {}, "limit for cpus"),
-                ({"memory": "9000G"}, {}, {}, "no node has room"),
+                ({"cpus": 2}, {"cpus": 2}, {}, "CPU quota exceeded"),
+                ({"memory": "9000G"}, {}, {}, "no node has capacity"),
                 ({"disk": [{"base": self.empty + "-missing"}]}, {}, {}, "404"),
-                ({"network": lab["instances"][1]["network"]}, {}, {}, "10.8.0.9 in front is given twice"),
+                ({"network": lab["instances"][1]["network"]}, {}, {}, "10.8.0.9 in front appears twice"),
                 ({"network": [{"network_uuid": "front", "address": "10.8.0.77"}]}, {}, {}, "10.8.0.77 is in use"),
-                ({"ports": [{"port": 70000}]}, {}, {}, "must be from 1 to 65535"),
+                ({"ports": [{"port": 70000}]}, {}, {}, "must be between 1 and 65535"),
                 ({}, {}, {"provide_nat": False}, "with NAT")):
             changed = {"name": "lab", "networks": [{**lab["networks"][0], **network}],
                        "instances": [{**lab["instances"][0], **one}, {**lab["instances"][1], **two}]}

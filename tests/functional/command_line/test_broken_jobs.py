@@ -90,7 +90,8 @@ class AtAnyByte(FolderGuestTest):
     def test_a_lost_spool_gives_its_last_bytes(self) -> None:
         status, said = self.broken("""sf run image sh -c 'echo last
             until grep -q last $XDG_RUNTIME_DIR/.sf*/1.piece; do :; done; kill -9 0'""", [])
-        self.assertRegex(f"{status} {said}", rf"\A{FAILED} last\nsf: .*lost the command's streams; it has killed")
+        self.assertRegex(f"{status} {said}",
+                         rf"\A{FAILED} last\nsf: .*no longer has the command's input and output: it killed")
 
     def test_a_job_may_fill_or_empty_the_file_system_of_its_spool(self) -> None:
         data = b"".join(b"%d\n" % number for number in range(150_000))
@@ -159,7 +160,7 @@ class AtAnyByte(FolderGuestTest):
         few = {"GUEST_PATH": str(self.top / "few")}
         self.assertEqual((7, "1\n"), self.broken("sf run image -e A=1 sh -c 'echo $A; exit 7'", [], **few))
         status, said = self.broken("sf run image seq 99999 >/dev/null", [1000, 1000], **few)
-        self.assertRegex(f"{status} {said}", rf"\A{FAILED} sf: the connection broke")
+        self.assertRegex(f"{status} {said}", rf"\A{FAILED} sf: connection lost")
 
 
 class WithRealFailures(RunTest):
@@ -182,7 +183,7 @@ class WithRealFailures(RunTest):
         self.echoes(job, b"after\n")
         self.admin.call("DELETE", f"{keys}/job")
         self.assertEqual(FAILED, job.wait(DEADLINE))
-        self.assertRegex(job.communicate()[1], rb"\Asf: (.*\nsf: )?the connection broke: the cluster refuses access")
+        self.assertRegex(job.communicate()[1], rb"\Asf: (.*\nsf: )?connection lost: the cluster denied access")
 
     def test_a_job_logs_in_once_and_may_fill_and_empty_tmp(self) -> None:
         logins = self.logins()
@@ -232,7 +233,8 @@ class WithRealFailures(RunTest):
         job = self.start(self.tiny, "--memory", "128", "sh", "-c", "head -1; read line; reboot -f")
         self.echoes(job, b"before\n")
         errors = job.communicate(b"now\n", timeout=600)[1].decode()
-        self.assertRegex(f"{job.returncode} {errors}", rf"\A{FAILED} .*the guest has lost the command's streams")
+        self.assertRegex(f"{job.returncode} {errors}",
+                         rf"\A{FAILED} .*the guest no longer has the command's input and output")
 
     @slow
     def test_a_build_outlives_restarts_in_its_boot_its_cleaning_and_its_snapshot(self) -> None:
@@ -251,6 +253,6 @@ class WithRealFailures(RunTest):
         self.client.call("POST", f"/instances/{uuid}/agent/execute", {"command_line": "touch /run/go"})
         self.assertEqual(-signal.SIGKILL, self.node.ended(120))
         self.node.start()
-        self.assertRegex(build.communicate(timeout=600)[0], r"\Aci is built")
+        self.assertRegex(build.communicate(timeout=600)[0], r"\ABuilt image ci")
         self.assertEqual(["label"], [one["artifact_type"] for one in self.client.call("GET", "/artifacts")
                                      if one["namespace"] == self.client.namespace and one["artifact_type"] != "image"])

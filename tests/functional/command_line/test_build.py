@@ -69,7 +69,7 @@ class Build(BuildTest):
         script = self.here / "setup/install.sh"
         script.write_text(WITH_BOOT_SCRIPT + WITH_LEFTOVERS + "echo ${#TOKEN} >/boot/installed")
         status, said = self.outcome(*BUILD)
-        self.assertRegex(f"{status} {said}", r"\A0 ci is built; it has \d+ MiB\n\Z")
+        self.assertRegex(f"{status} {said}", r"\A0 Built image ci \(\d+ MiB\)\.\n\Z")
         built = self.image()
         self.assertEqual("built from mine", built["origin"])
         self.assertEqual((0, b"8\nscripts scripts/per-boot/mine\nconf.d/mine\n", ""), self.job(
@@ -82,7 +82,7 @@ class Build(BuildTest):
         self.assertRegex(self.outcome(*BUILD)[1], r"\Aci is unchanged; it was built \d+ \w+ ago")
         self.assertFalse(self.starts_a_machine())
         idle = self.build(*BUILD, stdin=subprocess.PIPE)
-        self.assertRegex(idle.stdout.read(), r"input has sent nothing yet.*\nci is unchanged")
+        self.assertRegex(idle.stdout.read(), r"input has no data yet.*\nci is unchanged")
         self.assertTrue(self.starts_a_machine(stdin=self.piped("true")))
         self.assertTrue(self.starts_a_machine(stdin=self.enterContext(script.open())))
         self.assertTrue(self.starts_a_machine(token="secret-2"))
@@ -95,13 +95,13 @@ class Build(BuildTest):
         self.assertFalse(self.starts_a_machine())
 
         script.write_text("exit 7")
-        self.assertEqual((7, "sf: the command has ended with 7, so ci stays as it was\n"), self.outcome(*BUILD))
+        self.assertEqual((7, "sf: the command exited with status 7; image ci was not changed\n"), self.outcome(*BUILD))
         self.assertEqual(built["blob_uuid"], self.image()["blob_uuid"])
         wait_for(lambda: not self.client.call("GET", "/instances"), 30, "no machine is left")
         self.assertEqual(["label"] * 2, [one["artifact_type"] for one in self.client.call("GET", "/artifacts")
                                          if one["namespace"] == self.client.namespace])
         self.assertEqual(FAILED, self.outcome("build", "cirros", "mine", "true")[0])
-        self.assertIn("name a command", self.outcome("build", "ci", "mine")[1])
+        self.assertIn("no command specified", self.outcome("build", "ci", "mine")[1])
 
 
 class WhatWasSent(BuildTest):
@@ -115,7 +115,7 @@ class WhatWasSent(BuildTest):
         build = self.build(*words, stdin=self.enterContext(script.open()))
         wait_for(lambda: self.client.call("GET", "/instances"), 60, "the machine exists")
         data.write_text("late")
-        self.assertRegex(build.communicate(timeout=600)[0], "^lateci is built")
+        self.assertRegex(build.communicate(timeout=600)[0], "^lateBuilt image ci")
         for text, line, is_new in (("late", "cat data", False), ("early", "cat data", True), ("late", "true", True)):
             data.write_text(text)
             script.write_text(line)
@@ -125,7 +125,7 @@ class WhatWasSent(BuildTest):
     def test_piped_input_has_no_repeat(self):
         words = ("build", "ci", "mine", "--memory", "128", "sh")
         self.sf("image", "add", "mine", self.tiny)
-        self.assertRegex(self.outcome(*words, stdin=self.piped("echo ran"))[1], "^ran\nci is built")
+        self.assertRegex(self.outcome(*words, stdin=self.piped("echo ran"))[1], "^ran\nBuilt image ci")
         self.assertTrue(self.starts_a_machine(*words, stdin=subprocess.PIPE))
 
 
@@ -148,7 +148,7 @@ ls
 END
 sudo chmod +x /usr/local/bin/make; {identity} ~/.ssh/authorized_keys | sudo tee /srv/builder >/dev/null""")
         add, build, run, listing = manual.examples("Images by name")[0].splitlines()
-        self.assertIn("ci is built", self.shell(f"{add}\n{build.replace('debian:13', 'mine')}"))
+        self.assertIn("Built image ci", self.shell(f"{add}\n{build.replace('debian:13', 'mine')}"))
         self.assertIn("ci is unchanged", self.shell(build.replace("debian:13", "mine")))
         (self.folder / "config").write_text("#!/bin/sh\ntouch ~debian/user-data-has-run\n")
         self.assertEqual("0\n0\nMakefile\n", self.shell(

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """sf goes on with another node, and sf status says what is wrong."""
 import json
+import re
 import subprocess
 import tempfile
 import threading
@@ -44,7 +45,7 @@ class Failover(ThreeNodes):
         for count in range(1, 4):
             self.sf("instance", "create", f"box{count}", "1", "128", "-d", "1")
             self.assertEqual(count, len(json.loads(self.sf("--json", "instance", "list"))))
-        self.nodes[0].wait_problem(f"{self.victim.name}: it is silent")
+        self.nodes[0].wait_problem(f"{self.victim.name}: not responding")
 
     @slow
     def test_a_node_without_peers_and_database_is_asked_last(self):
@@ -67,8 +68,8 @@ class Failover(ThreeNodes):
         self.victim.start()
         wait_for(lambda: node.status()[0] == 0, 60, "all is well", lambda: node.status()[1])
         for cause, fail, mend in (
-                (f"{self.victim.name}: it", self.victim.freeze, self.victim.kill),
-                ("the database does not answer", lambda: self.bed.hosts("cut", node.host, "infra"),
+                (f"{self.victim.name}: (API )?not responding", self.victim.freeze, self.victim.kill),
+                ("the database is unavailable", lambda: self.bed.hosts("cut", node.host, "infra"),
                  lambda: self.bed.hosts("heal"))):
             fail()
             time.sleep(0.3)  # Wait until the cached rows are too old.
@@ -76,7 +77,7 @@ class Failover(ThreeNodes):
                 status, text, seconds = node.status()
             finally:
                 mend()
-            self.assertEqual((1, True, True), (status, cause in text, seconds < 2), f"{text}{seconds}")
+            self.assertEqual((1, True, True), (status, bool(re.search(cause, text)), seconds < 2), f"{text}{seconds}")
         self.bed.hosts("kill", node.host, "dockerd")
         self.addCleanup(self.bed.hosts, "start", node.host, "dockerd")
-        node.wait_problem(f"{node.name}: it cannot serve the networks")
+        node.wait_problem(f"{node.name}: cannot run the network services")

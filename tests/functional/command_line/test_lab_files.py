@@ -157,7 +157,7 @@ class LabFiles(LabFileTest):
         self.apply({"name": "lab", "groups": [{"name": "web", "instance": {**BLANK, "memory": 512}}]})
         for size, keep in ((128, 2), (640, 1)):
             lab = {"name": "lab", "groups": [{"name": "web", "keep": keep, "instance": {**BLANK, "memory": size}}]}
-            self.assertIn("limit for MB of memory", self.refusal(lab, "--dry-run"))
+            self.assertIn("memory quota exceeded", self.refusal(lab, "--dry-run"))
 
     def test_a_network_that_is_in_use_stays(self):
         infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
@@ -166,8 +166,8 @@ class LabFiles(LabFileTest):
         self.apply(infra)
         self.apply(app)
         infra["networks"][0]["netblock"] = "10.4.0.0/24"
-        self.assertIn("would be replaced, but these instances of others use it: db", self.refusal(infra, "--yes"))
-        self.assertIn("would be deleted, but these instances of others use it: db", self.refusal(infra, "--delete"))
+        self.assertIn("would be replaced, but instances outside this file use it: db", self.refusal(infra, "--yes"))
+        self.assertIn("would be deleted, but instances outside this file use it: db", self.refusal(infra, "--delete"))
         self.assertIn("db uses network own, which is no longer in the file", self.refusal({**app, "networks": []}))
         self.assertEqual(NOTHING, self.apply(app))
 
@@ -178,12 +178,12 @@ class LabFiles(LabFileTest):
         self.client.wait(self.client.call("POST", "/instances", {**BLANK, "name": "hand"})["uuid"], "created")
         exported = self.sf("export")
         self.assertEqual(["# network shared belongs to the file infra", "# instance db belongs to the file old",
-                          "# instance hand was not made by a file"], exported.splitlines()[:3])
+                          "# instance hand was not created by a lab file"], exported.splitlines()[:3])
         self.assertEqual((self.client.namespace, NOTHING), (yaml.safe_load(exported)["name"], self.apply(exported)))
         self.assertEqual(["db"], [one["name"] for one in yaml.safe_load(self.sf("export", "old"))["instances"]])
 
         lab["name"] = "new"
-        self.assertIn("db stays, because it belongs to the file old",
+        self.assertIn("keeping instance db because it belongs to the file old",
                       self.run_sf("apply", "-", "--delete", lab=lab).stderr)
         lab["instances"].append({**BLANK, "name": "hand", "metadata": {"a": "b"}})
         self.assertIn("add --adopt", self.refusal(lab))
@@ -211,7 +211,7 @@ class LabFiles(LabFileTest):
         with subprocess.Popen([SF, "apply", file.name], env=self.environment(self.client), stdin=terminal, text=True,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
             self.addCleanup(process.kill)
-            question = "This deletes the disks of db. Go on? [y/N]: "
+            question = "This deletes the disks of db. Continue? [y/N]: "
             self.assertEqual(question, process.stderr.read(len(question)))
             lab["instances"].append({**BLANK, "name": "new"})
             self.apply(lab)

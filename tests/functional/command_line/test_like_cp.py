@@ -16,7 +16,8 @@ class Model:
     """Runs cp -r. Each difference that the manual lists is a generator here, which changes the files before cp, yields,
     and then changes what is expected."""
 
-    DIFFERENCES = ("Missing directories", "Named links", "Renaming", "Sticky directories", "Distrust", "Limits of tar")
+    DIFFERENCES = ("Missing directories", "Named links", "Renaming", "Sticky directories", "Untrusted guests",
+                   "Limits of tar")
 
     def __init__(self, case, run, ours):
         self.case, self.run, self.ours, self.top = case, run, ours, case.top
@@ -94,7 +95,7 @@ class Model:
                 self.fails = True
         yield
 
-    def distrust(self):
+    def untrusted_guests(self):
         pairs = [] if self.case.is_upload else self.pairs()
         for source, target, depth in pairs:
             if source.is_symlink():
@@ -136,7 +137,7 @@ def describe(facts):
 class BesideCp(FolderGuestTest):
     def test_the_manual_lists_the_differences(self):
         listed = re.findall(r"(?m)^\* (.*?)\.", manual.section("`sf cp`").partition("differs from `cp -r`")[2])
-        self.assertEqual([*Model.DIFFERENCES, "Times"], listed)
+        self.assertEqual([*Model.DIFFERENCES, "Timestamps"], listed)
 
     def test_both_leave_the_same_files_and_fail_alike(self):
         self.for_seeds(150, self.compare)

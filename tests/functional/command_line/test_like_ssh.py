@@ -112,7 +112,7 @@ class Job(FolderGuestTest):
         self.assertEqual((0, "/opt/bin\n"), self.shell("sf run image -e PATH=/opt/bin /usr/bin/printenv PATH"))
         (self.here / "env").write_text('A="k1=v1\nk2=v2"\n')
         self.assertRegex(self.shell("sf run image --env-file env printenv A")[1],
-                         r'\Asf: warning: line 1 of env: the quote is not closed.*\n"k1=v1\n\Z')
+                         r'\Asf: warning: line 1 of env: unterminated quote.*\n"k1=v1\n\Z')
 
     def test_one_file_arrives_under_its_name(self):
         self.assertEqual((0, "it ran\n750 ./-job\nit ran\nlink\n"), self.shell("""mkdir deep
@@ -149,7 +149,7 @@ class Job(FolderGuestTest):
                 rm kind; mkdir kind; echo job >kind/a
                 cd ../../here; echo own | tee both mine new kind >tool; echo job >alike; rm -r deleted gone'""")
         self.assertEqual((125, ["both", "deleted", "kind", "new"]),
-                         (status, sorted(re.findall(r"(\w+) has changed here and in the guest", said))), said)
+                         (status, sorted(re.findall(r"(\w+) changed both locally and in the guest", said))), said)
         self.assertEqual({**dict.fromkeys(("both", "mine", "new", "kind", "tool"), "own\n"),
                           **dict.fromkeys(("alike", "theirs", "both.from-guest", "deleted.from-guest", "new.from-guest",
                                            "kind.from-guest/a"), "job\n")},
@@ -195,11 +195,11 @@ class Job(FolderGuestTest):
         os.write(leader, b"more\n")
         self.assertEqual((0, ""), self.finish(shell))
         self.assertEqual("behind\n0\ntyped\n148\nmore\n0\n", log())
-        self.assertIn(b"a stopped job loses its machine", os.read(leader, 4096))
+        self.assertIn(b"a suspended job loses its machine", os.read(leader, 4096))
 
     def test_a_failed_boot_is_named_at_once(self):
         self.server.instance = {**INSTANCE, "agent_state": "ready (degraded)",
                                 "login": {**INSTANCE["login"], "host_keys": []}}
         status, said = self.shell("sf run image --boot-timeout 5s true")
         self.assertEqual(125, status)
-        self.assertIn("sf: cloud-init has failed in box", said)
+        self.assertIn("sf: cloud-init failed in box", said)

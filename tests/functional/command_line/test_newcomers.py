@@ -68,11 +68,11 @@ class Newcomers(SfTest):
 
     def test_a_login_warns_of_the_variables_that_override_it(self) -> None:
         said = self.log_in(self.new_namespace().namespace, SHAKENFIST_KEY="another")
-        self.assertEqual(["SHAKENFIST_NAMESPACE", "SHAKENFIST_KEY"], re.findall(r"(\w+) is set, and wins", said))
+        self.assertEqual(["SHAKENFIST_NAMESPACE", "SHAKENFIST_KEY"], re.findall(r"(\w+) is set and overrides", said))
 
     def test_a_terminal_is_told_of_a_second_disk(self) -> None:
         status, shown = self.typed("instance", "create", "two", self.empty, "--memory", "128", "--disk", "2G")
-        self.assertIn(f"second, blank disk; for one disk of that size, write --disk 2G@{self.empty} in", shown)
+        self.assertIn(f"second, blank disk; for one disk of that size, use --disk 2G@{self.empty} instead", shown)
         self.assertEqual((0, 2), (status, len(self.client.show("two")["disks"])))
         shown = self.typed("instance", "create", "one", "--memory", "128", "--disk", f"2G@{self.empty}")[1]
         self.assertRegex(shown, r"(?s)\A(?!.*hint).*Disk: +2 GB.*sf ssh one")
@@ -128,7 +128,7 @@ groups:
         first, _ = made["interfaces"]
         self.assertEqual(("10.7.0.9", [{"port": 53, "to": 53}]), (first["ipv4"], first["published"]))
         self.assertEqual("nothing to change\n", self.apply(lab).stdout)
-        self.assertIn("names port 53 again", self.apply(lab.replace("53/udp", "'53:54/udp'")).stderr)
+        self.assertIn("repeats port 53", self.apply(lab.replace("53/udp", "'53:54/udp'")).stderr)
         gateway = self.client.call("GET", "/networks/default")["floating_gateway"]
         self.assertRegex(self.typed("instance", "show", "dns")[1], f"Published ports: +{gateway}:53 to 53")
 

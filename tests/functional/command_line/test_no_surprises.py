@@ -96,11 +96,11 @@ class NoSurprises(SfTest):
         self.sf("image", "add", "mine", good := self.file("qcow2.gz"))
         for kind in marks.BAD_KINDS:
             with self.subTest(kind):
-                cause = "its image needs" if kind.startswith("large") else "is no disk image"
+                cause = "its image needs" if kind.startswith("large") else "is not a disk image"
                 self.assertIn(cause, self.fails(REFUSED, "instance", "rebuild", "box", self.file(kind)))
         (self.here / "cut.gz").write_bytes(gzip.compress(disk_images.qcow2())[:-30])
         for file in (self.file("cut qcow2.gz"), str(self.here / "cut.gz")):
-            self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", file))
+            self.assertIn("is not a disk image", self.fails(REFUSED, "image", "add", "mine", file))
         self.assertEqual(box, self.client.show("box")["uuid"])
         self.sf("instance", "rebuild", "box", "mine")
         self.assert_box_has(good)
@@ -143,7 +143,7 @@ class NoSurprises(SfTest):
         self.assertIn("its image needs", self.fails(REFUSED, "group", "roll", "web"))
         self.assertEqual("created", self.client.show(before)["state"])
         self.sf("image", "add", "large", self.file("large qcow2"))
-        self.assertIn("the group cannot make members: disk vda has 1 GB",
+        self.assertIn("the group cannot create members: disk vda is 1 GB",
                       self.warning("--async", "continue", "group", "set", "web", "--image", "large"))
 
     def test_a_rebuild_keeps_the_disks_whose_snapshot_has_just_failed(self):
@@ -186,16 +186,16 @@ class NoSurprises(SfTest):
 
     def test_a_name_that_means_something_else_is_pointed_out(self):
         self.box()
-        self.assertIn(f"none means a blank disk; to use this label, write sf://label/{self.own}/none",
+        self.assertIn(f"none refers to a blank disk; to use this label, specify sf://label/{self.own}/none",
                       self.warning("instance", "snapshot", "box", "--label", "none"))
-        self.assertIn(f"none means a blank disk here, and not sf://label/{self.own}/none",
+        self.assertIn(f"none refers to a blank disk here, not to sf://label/{self.own}/none",
                       self.question("instance", "rebuild", "box", "none"))
         self.sf("image", "add", "data", self.file())
         box = f"{self.own}/box"
-        self.assertIn(f"data means sf://label/{self.own}/data; to use this label, write sf://label/system/data",
+        self.assertIn(f"data refers to sf://label/{self.own}/data; to use this label, specify sf://label/system/data",
                       self.warning("instance", "snapshot", box, "--label", "data", client=self.admin))
         for word in ("data", "label:data"):
-            self.assertIn("and not sf://label/system/data",
+            self.assertIn("not to sf://label/system/data",
                           self.question("instance", "rebuild", box, word, client=self.admin))
 
     def test_a_snapshot_returns_to_its_disk_and_not_into_the_cd_drive(self):
@@ -209,16 +209,17 @@ class NoSurprises(SfTest):
 
     def test_a_word_keeps_its_meaning_and_a_new_word_gets_its_own(self):
         self.sf("artifact", "upload", self.file(), "img")
-        self.warns("has meant sf://upload/", "image", "add", "img", labelled := self.file())
+        self.warns("previously referred to sf://upload/", "image", "add", "img", labelled := self.file())
         group = {"name": "web", "keep": 0, "instance": {**BLANK, "disk": [{"base": f"sf://upload/{self.own}/img"}]}}
         self.apply(groups=[group])
         group["instance"]["disk"] = [{"base": "img"}]
         done = self.apply(groups=[group])
-        self.assertEqual(("change group web: instance\n", 1), (done.stdout, done.stderr.count("img means sf://label")))
+        self.assertEqual(("change group web: instance\n", 1),
+                         (done.stdout, done.stderr.count("img refers to sf://label")))
         self.box(disk=[{"base": "img"}])
         self.sf("label", "delete", "img")
         self.assertEqual("nothing to change\n", self.apply(groups=[group]).stdout)
-        self.assertIn("the same image as before", self.warning("instance", "rebuild", "box"))
+        self.assertIn("reuses its previous image", self.warning("instance", "rebuild", "box"))
         self.assert_box_has(labelled)
         box = self.client.show("box")
         self.assertEqual(("img", f"sf://label/{self.own}/img"), (box["disk_spec"][0]["base"], box["disks"][0]["image"]))
@@ -228,7 +229,7 @@ class NoSurprises(SfTest):
         self.sf("image", "add", "prod", file)
         self.box(disk=[{"base": "test"}])
         answer = self.client.insist("PUT", "/instances/box", {"name": "box", **BLANK, "disk": [{"base": "prod"}]})
-        self.assertIn(f"a rebuild still uses sf://label/{self.own}/test", answer.warning)
+        self.assertIn(f"a rebuild will still use sf://label/{self.own}/test", answer.warning)
 
         self.sf("image", "add", self.own, file, client=self.admin)
         self.sf("image", "share", self.own, client=self.admin)
@@ -244,11 +245,11 @@ class NoSurprises(SfTest):
         uuid = self.client.call("POST", "/groups", group)["uuid"]
         self.assertIn("group ci not found", refusal("--from", "ci"))
         for words in ((f"{self.own}/ci",), (uuid,), ("ci", "--namespace", self.own)):
-            self.assertIn("it keeps no members", refusal("--from", *words))
+            self.assertIn("the group is set to keep 0 members", refusal("--from", *words))
         self.assertIn(f"group ci belongs to the namespace {self.own}",
                       self.typed("group", "events", "ci", client=self.admin)[1])
         self.admin.call("POST", "/groups", group)
-        self.assertIn("it keeps no members", refusal("--from", "ci"))
+        self.assertIn("the group is set to keep 0 members", refusal("--from", "ci"))
 
     def test_a_blank_after_a_name_changes_nothing(self):
         credentials = base64.b64encode(f"{self.own} :secret".encode()).decode()
@@ -284,7 +285,7 @@ class NoSurprises(SfTest):
         leased = self.client.insist("PUT", "/instances/box", {**box, "lease": True})
         self.assertTrue(leased.json["loses_disks"])
         self.assertIn("renewing its lease", leased.warning)
-        self.assertIn("means 8 seconds",
+        self.assertIn("8 has no unit, assuming seconds",
                       self.apply("--dry-run", instances=[{"name": "x", **BLANK, "delete_after": 8}]).stderr)
 
     def test_a_coming_deletion_is_not_silent_beside_another_change(self):
@@ -310,11 +311,12 @@ class NoSurprises(SfTest):
 
     def test_no_file_gets_past_a_quota(self):
         self.limit(disk=0)
-        self.assertIn("limit for GB of disk", self.fails(REFUSED, "image", "add", "u", self.empty))
+        self.assertIn("disk quota exceeded in namespace", self.fails(REFUSED, "image", "add", "u", self.empty))
         script = self.client.call("POST", "/artifacts", {"url": self.offer("script", b"echo")})["uuid"]
-        self.assertIn("limit of 0 GB", self.client.wait(script, "error", kind="artifacts")["error_message"])
+        self.assertIn("of 0 GB used", self.client.wait(script, "error", kind="artifacts")["error_message"])
         upload = self.client.call("POST", "/upload")["uuid"]
-        self.assertIn("limit for GB of disk", self.client.refused(507, "POST", f"/upload/{upload}", b"bytes"))
+        self.assertIn("disk quota exceeded in namespace",
+                      self.client.refused(507, "POST", f"/upload/{upload}", b"bytes"))
         self.limit(disk=1)
         self.assertEqual(5, self.client.call("POST", f"/upload/{upload}", b"bytes"))
         self.client.refused(507, "POST", "/instances", {"name": "box", **BLANK})

@@ -36,8 +36,8 @@ class Rebuild(RunTest):
         self.sf("instance", "float", "box", "--ports", "22")
         self.sf("instance", "publish", "box", "8080:80")
         old = self.client.show("box")
-        for words, cause in (((self.empty + "-missing",), "404"), (("--memory", "9000G"), "no node has room"),
-                             ((self.offer("text", b"no disk" * 999),), "no disk image")):
+        for words, cause in (((self.empty + "-missing",), "404"), (("--memory", "9000G"), "no node has capacity"),
+                             ((self.offer("text", b"no disk" * 999),), "not a disk image")):
             self.assertIn(cause, self.fails(REFUSED, "instance", "rebuild", "box", *words))
         self.assertEqual(REFUSED, self.typed("instance", "rebuild", "box", keys="n\n")[0])
         self.assertEqual(old, self.client.show("box"))

@@ -40,7 +40,8 @@ class RemoveKey(RunTest):
 
         done = self.run_sf("instance", "remove-key", "box", str(self.file))
         self.assertNotEqual(0, done.returncode)
-        for text in ("in the user data", "the lab file course", "the config drive", "snapshots: monday\n", "an undo",
+        for text in ("in the user data", "the lab file course", "the config drive",
+                     "snapshots may bring the key back: monday\n", "undoing the last rebuild",
                      "new members: herd\n", "these instances: twin\n", "but the guest may still have it"):
             self.assertIn(text, done.stderr)
         self.assertEqual(f"{SSH_KEY} bob", self.client.show("box")["ssh_key"])

@@ -77,7 +77,7 @@ class Run(RunTest):
             mknod disk b 254 0; ln -s /etc/passwd absolute; ln -s ../.. above
             kill -9 0""")
         self.assertEqual(FAILED, status, errors)
-        self.assertRegex(errors, "was left out; 2 more did not arrive either\n.*the connection broke: ")
+        self.assertRegex(errors, r"skipped .* \(and 2 more not copied\)\n.*connection lost[:,] ")
         self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))
         self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
 
@@ -100,7 +100,7 @@ class Run(RunTest):
     def test_a_wrong_host_key_is_refused(self):
         status, output, errors = self.on_tiny(*self.script(OWN_SERVER), "--", "echo", "ran")
         self.assertEqual((FAILED, b""), (status, output))
-        self.assertIn("another host key than it has reported", errors)
+        self.assertIn("host key does not match the one it reported", errors)
 
     def test_a_guest_that_does_not_come_up(self):
         status, _, errors = self.job(self.empty, "--memory", "128", "--name", "silent", "--boot-timeout", "1s")

@@ -53,8 +53,8 @@ class CommandLine(SfTest):
             self.assertRegex(seen.read_text(), r"\A600\n\[virt-viewer\]\n(.*\n)*password=\S+\n")
             self.assertEqual([], list(pathlib.Path(folder).rglob("*.vv")))
             viewer.write_text("#!/bin/sh\nexit 3\n")
-            self.assertIn("ended badly", self.fails(REFUSED, "instance", "vdiconsole", "seen",
-                                                    PATH=f"{folder}:/bin"))
+            self.assertIn("exited with an error", self.fails(REFUSED, "instance", "vdiconsole", "seen",
+                                                             PATH=f"{folder}:/bin"))
         self.client.delete(uuid)
 
     def test_a_screen_is_opened_from_any_machine(self):
@@ -75,8 +75,8 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
             self.sf("instance", "screen", "seen", PATH=f"{folder}:/bin", TMPDIR=folder)
             self.assertEqual("RFB 003.008\n", seen.read_text())
             self.client.call("POST", f"/instances/{uuid}/poweroff")
-            self.assertIn("instance seen is off", self.fails(REFUSED, "instance", "screen", "seen",
-                                                             PATH=f"{folder}:/bin"))
+            self.assertIn("instance seen is powered off", self.fails(REFUSED, "instance", "screen", "seen",
+                                                                     PATH=f"{folder}:/bin"))
         self.client.delete(uuid)
 
     def test_a_day_of_a_user_as_a_script(self):
@@ -117,7 +117,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
 
         self.sf("instance", "poweroff", "power")
         self.wait_power(made["uuid"], "off")
-        self.assertIn("is off", self.fails(REFUSED, "instance", "pause", "power"))
+        self.assertIn("is off: it cannot be paused", self.fails(REFUSED, "instance", "pause", "power"))
         self.sf("instance", "poweron", "power")
         self.wait_power(made["uuid"], "on")
         self.sf("instance", "pause", "power")
@@ -142,7 +142,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
             self.assertIn("confirm", self.fails(REFUSED, "namespace", "clean", f"--confirm={value}", client=client))
         for flag in ("--confirm", "--yes"):
             for value in ("maybe", ""):
-                self.assertIn(f"{flag} is true or false, and not '{value}'",
+                self.assertIn(f"{flag} must be true or false, not '{value}'",
                               self.fails(USAGE, "namespace", "clean", f"{flag}={value}", client=client))
         self.assertEqual([(False, True)],
                          [(one["provide_nat"], one["provide_dhcp"]) for one in client.call("GET", "/networks")])
@@ -199,8 +199,9 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
             return text.replace("\r", "")
 
         made = shown("instance", "create", "box", self.empty, "--memory", "128", "--password", "-I", SSH_KEY)
-        self.assertRegex(made, r"State: +Running\n(.*\n)+Disk: +\d+ GB\n(.*\n)+.*only now: \S{19}\nTo log in: sf ssh box\n\Z")
-        self.assertRegex(shown("instance", "show", "box"), r"its image \+ 8 GB")
+        self.assertRegex(made, r"State: +Running\n(.*\n)+Disk: +\d+ GB\n(.*\n)+"
+                               r".*shown only once\): \S{19}\nTo log in: sf ssh box\n\Z")
+        self.assertRegex(shown("instance", "show", "box"), r"image \+ 8 GB")
         self.assertNotIn("password", client.show("box"))
         self.sf("instance", "poweroff", "box", client=client)
         self.assertRegex(shown("instance", "list"), r"box +Off .* 128 MiB")
@@ -230,7 +231,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
             status, shown = self.typed(*words[:-1], self.bed.address("h1"), keys=f"{self.client.key}\n",
                                        HOME=home, **nothing)
             self.assertIn(f"Logged in to {self.node.url} as", shown)
-            self.assertIn(f"{file} was not used, as it is for {self.node.url}",
+            self.assertIn(f"{file} was ignored because it is for {self.node.url}",
                           self.fails(USAGE, "instance", "list", HOME=home,
                                      **{**nothing, "SHAKENFIST_API_URL": "http://elsewhere"}))
 
@@ -273,7 +274,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.sf("--async", "continue", "instance", "create", "only", "1", "128", "-d", "1",
                 "--delete-after", "8h", client=client)
         self.assertAlmostEqual(time.time() + 8 * 3600, client.show("only")["delete_at"], delta=60)
-        self.assertIn("limit for instances: 1 allowed", self.fails(
+        self.assertIn(f"instance quota exceeded in namespace {space}: 1 of 1 used", self.fails(
             REFUSED, "instance", "create", "more", "1", "128", "-d", "1", client=client))
         self.sf("instance", "delete-after", "only", "2d", client=client)
         self.assertAlmostEqual(time.time() + 2 * 86400, client.show("only")["delete_at"], delta=60)
@@ -283,7 +284,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                 client=client, stdin="a visitor\n")
         visitor = self.node.client(space, "a visitor")
         self.assertIn("only", self.sf("instance", "list", client=visitor))
-        self.assertIn("can only read", self.fails(REFUSED, "instance", "delete", "only", client=visitor))
+        self.assertIn("is read-only", self.fails(REFUSED, "instance", "delete", "only", client=visitor))
 
     def test_scripts_can_tell_failures_apart(self):
         self.assertIn("not found", self.fails(NOT_FOUND, "instance", "show", "nobody"))
@@ -320,7 +321,8 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         status, shown = self.on_terminal("instance", "await", "slow", interrupt=True)
         self.assertEqual(-signal.SIGINT, status, shown)
         self.assertRegex(shown, r"\r\x1b\[Kslow: starting.*  \d+ s")
-        self.assertTrue(shown.endswith("\r\x1b[KNo longer waiting; what was begun goes on.\r\n"), shown)
+        self.assertTrue(shown.endswith("\r\x1b[KStopped waiting; the operation continues in the background.\r\n"),
+                        shown)
         status, shown = self.on_terminal("instance", "await", "slow", on_output=held.release)
         self.assertEqual(0, status, shown)
         self.assertTrue(shown.endswith("\r\x1b[K"), shown)
@@ -352,7 +354,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.assertRegex(self.sf("node", "resources", "h1", client=self.admin), r"\nh1( +\d+){6}\n")
         self.sf("node", "cpuhogs", "-t", "1000", client=self.admin)
         self.assertRegex(self.fails(REFUSED, "node", "cpuhogs", "-t", "-1", client=self.admin),
-                         r"sf-node on node h1 takes \d+\.\d\d of a CPU")
+                         r"sf-node on node h1 is using \d+\.\d\d of a CPU")
         self.assertNotIn("sf-node on", self.run_sf("node", "cpuhogs", "-t", "-1", "-i", "sf-node",
                                                    client=self.admin).stderr)
         self.fails(USAGE, "node", "cpuhogs", "-t", "much", client=self.admin)

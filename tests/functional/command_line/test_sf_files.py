@@ -105,7 +105,7 @@ class Files(SfTest):
         self.assertEqual((NOT_FOUND, "", "sf: warning: no snapshot is taken, because labelled has no disk vdx\n"
                                          "sf: the instance has no such disk\n"),
                          (done.returncode, done.stdout, done.stderr))
-        unflushed = "may lack the last writes"
+        unflushed = "may be missing recent writes"
         self.warns(unflushed, *take, "--label", "first")
         self.assertEqual(1, len(self.client.call("GET", f"/instances/{uuid}/snapshot")))
         blob = self.client.call("GET", "/label/first")["blob_uuid"]

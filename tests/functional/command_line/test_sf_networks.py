@@ -13,7 +13,7 @@ class Networks(SfTest):
         self.client.create("user1", self.empty, network=[{"network_uuid": "busy"}])
         done = self.run_sf("network", "delete", "busy")
         self.assertEqual((0, ""), (done.returncode, done.stdout))
-        self.assertIn("network busy waits for user1", done.stderr)
+        self.assertIn("network busy is still used by user1", done.stderr)
         self.sf("network", "undelete", "busy")
         self.assertIn("created", self.sf("network", "show", "busy"))
 
@@ -57,7 +57,7 @@ class Networks(SfTest):
         self.sf("namespace", "add-trust", own, friend.namespace)
         done = self.run_sf("instance", "create", "gift", "1", "128", "-d", "1", "--namespace", own, client=friend)
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertEqual(f"sf: warning: gift is being made in {own}; only that namespace sees when it is ready\n",
+        self.assertEqual(f"sf: warning: gift is being created in {own}; only that namespace can see when it is ready\n",
                          done.stderr)
         self.client.wait(self.client.show("gift")["uuid"], "created")
 
@@ -78,7 +78,7 @@ class Networks(SfTest):
         self.fails(USAGE, "instance", "add-interface", "plugged")
         done = self.run_sf("instance", "add-interface", "plugged", "-n", "wide@10.5.0.9")
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stderr, "may not configure the new interface.* sf instance poweron plugged\n$")
+        self.assertRegex(done.stderr, "might not configure the new interface.* sf instance poweron plugged\n$")
         added = done.stdout
         self.assertRegex(added, r"(?m)^Address: +10\.5\.0\.9$")
         interface = re.search(r"(?m)^UUID: +(\S+)$", added)[1]

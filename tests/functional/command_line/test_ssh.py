@@ -63,9 +63,9 @@ class LikeCirros(ShellTest):
         self.check_copies()
         status, said = self.shell("sf ssh box true", HOME=str(self.here))
         self.assertEqual(255, status)
-        self.assertIn("box was made with an SSH key that is not in ~/.ssh", said)
+        self.assertIn("box was created with an SSH key that is not in ~/.ssh", said)
         self.assertRegex(self.typed("ssh", "box", "true", HOME=str(self.here))[1],
-                         r"\Ahint: the login may fail: box was made with an SSH key that is not in ~/.ssh")
+                         r"\Ahint: the login may fail: box was created with an SSH key that is not in ~/.ssh")
         for reboot in ("--soft", "--hard"):
             self.assertEqual((0, ""), self.shell(
                 f"sf ssh box touch mark; sf instance reboot box {reboot}; sf ssh box test ! -e mark"))
@@ -79,23 +79,23 @@ class LikeCirros(ShellTest):
             for copy in back/site other content; do diff -r site $copy; done; cmp tool back/shortcut
             ln -s tool alias; sf cp alias box:; sf cp box:/proc/version box:alias back; grep -q ^Linux back/version
             cmp tool back/alias"""))
-        self.assertEqual((3, "sf: none: it does not exist\n"), self.shell("sf cp box:none ."))
-        self.assertEqual((1, "sf: tool: /etc/tool may not be written, and was left out\n"),
+        self.assertEqual((3, "sf: none: no such file or directory\n"), self.shell("sf cp box:none ."))
+        self.assertEqual((1, "sf: tool: skipped /etc/tool: permission denied\n"),
                          self.shell("sf cp tool box:/etc/tool"))
         self.assertEqual((0, "755 --json\n"), self.shell("""chmod 775 site; sf cp site/. box:
             sf ssh box 'chmod 0 many/tool; echo $(stat -c %a .)' --json"""))
         status, said = self.shell("sf cp box:many .")
-        self.assertRegex(f"{status} {said}", r"(?s)\A1 .*tool.*could not read all of it")
+        self.assertRegex(f"{status} {said}", r"(?s)\A1 .*tool.*read error in the guest")
         self.assertEqual([2, 2], [self.shell(f"sf cp {words}")[0] for words in ("tool other", "box:alias -")])
-        self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"),
+        self.assertEqual((1, "sf: site: skipped guarded/bad: symbolic link points outside the copied path\n"),
                          self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded"))
 
     def test_run_finds_the_user_and_a_refused_login_is_its_own_failure(self):
         run = f"sf run -it --rm {self.cirros} --memory 128 --boot-timeout 5m"  # sf then shows the console.
         self.assertEqual((0, "cirros\n2\n"), self.shell(
             f"{run} -i ~/.ssh/colleague.pub sh -c 'id -un; grep -c ^ssh- ~/.ssh/authorized_keys'"))
-        self.assertEqual((FAILED, "sf: the guest runs no command for root; name its user with -l. It says: Log in as "
-                                  "cirros\n"), self.shell(f"{run} -l root true"))
+        self.assertEqual((FAILED, "sf: the guest does not run commands as user root; specify its login user with -l. "
+                                  "Guest output: Log in as cirros\n"), self.shell(f"{run} -l root true"))
 
     @slow
     def test_a_group_without_an_agent_asks_for_a_passphrase_once(self):
@@ -107,7 +107,7 @@ class LikeCirros(ShellTest):
         status, said = self.shell(f"""sf group create old {self.tiny} --memory 128 -s '' >/dev/null
             sf run --from old true""", HOME=str(self.here))
         self.assertEqual(FAILED, status)
-        self.assertIn("It has a passphrase, and there is neither a terminal nor an ssh-agent", said)
+        self.assertIn("It requires a passphrase, but no terminal or ssh-agent is available", said)
         status, said = self.shell(
             "mkdir in; sf run --from old --in in --out out -e A=1 touch out; cat questions", HOME=str(self.here),
             SSH_ASKPASS=str(ask), SSH_ASKPASS_REQUIRE="force")
@@ -168,9 +168,10 @@ class AsALocalCommand(ShellTest):
     def test_mistakes_are_named_before_a_machine_is_made(self):
         before = self.client.call("GET", "/instances", {"all": True})
         self.shell("ln -s /tmp build; touch file empty.pub")
-        for flags, cause in (("--out build", "build is a link"), ("--out build/report", "build is a link"),
+        for flags, cause in (("--out build", "build is a symbolic link"),
+                             ("--out build/report", "build is a symbolic link"),
                              ("--out file/report", "file is not a directory"), ("-i empty.pub", "empty.pub is empty"),
-                             ("-e 1=2", "neither NAME=VALUE nor NAME"), ("--env-file none", "none")):
+                             ("-e 1=2", "expected NAME=VALUE or NAME"), ("--env-file none", "none")):
             status, said = self.shell(f"{self.run_on_tiny()} {flags} true")
             self.assertEqual(FAILED, status, flags)
             self.assertIn(cause, said)
@@ -198,7 +199,7 @@ class SilentGuest(ShellTest):
         for command in ("ssh mute true", "cp mute:file ."):
             status, said = self.shell(f"sf --async continue {command}")
             self.assertNotEqual(0, status)
-            self.assertIn("its console has been silent for 0 s; trying to log in anyway (see --async)", said)
+            self.assertIn("no console output for 0 s; trying to log in anyway (see --async)", said)
 
 
 class Inventory(ShellTest):
@@ -218,7 +219,7 @@ class Inventory(ShellTest):
         with measured("sf inventory with three silent guests", aim=29):
             status, said = self.shell("sf inventory")
         self.assertLessEqual(self.lists() - before, self.POLLS, "it has waited for each guest in turn")
-        self.assertEqual((0, 3), (status, said.count("shows no SSH host keys")))
+        self.assertEqual((0, 3), (status, said.count("has not reported its SSH host keys")))
         self.assertIn("größe_1", said)
 
 

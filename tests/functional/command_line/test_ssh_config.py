@@ -41,7 +41,8 @@ class SshConfig(RunTest):
         self.sf("instance", "rebuild", "Box")
         # This login waits for the boot and knows the new host key. But the added key has ended with the old disk.
         self.assertIn("Permission denied", self.shell("! ssh Box.sf true 2>&1"))
-        self.assertIn("has no public key", self.fails(USAGE, "instance", "add-key", "Box", f"{self.here}/site/page"))
+        self.assertIn("does not contain an OpenSSH public key",
+                      self.fails(USAGE, "instance", "add-key", "Box", f"{self.here}/site/page"))
         # The key belongs to the login user root, and not to the first ordinary account.
         self.sf("instance", "execute", "Box", "echo other:x:1000:1000::/run/other:/bin/sh >>/etc/passwd")
         self.sf("instance", "add-key", "Box")
@@ -75,7 +76,7 @@ class SshConfig(RunTest):
         self.assertRegex(f"{refused.returncode} {refused.stderr}", r"(?s)\A255 .*sf instance add-key Box")
         for answer, expected in (("n\n", 255), ("y\n", 7)):
             status, shown = self.typed("ssh", "Box", "exit 7", keys=answer)
-            self.assertRegex(f"{status} {shown}", rf"(?s)\A{expected} .*Its agent can add yours")
+            self.assertRegex(f"{status} {shown}", rf"(?s)\A{expected} .*sf can add your key through the agent")
         status, shown = self.typed("ssh", "Box", "exit 7", keys="n\n")
         self.assertEqual(7, status, shown)
         self.assertNotIn("key", shown)

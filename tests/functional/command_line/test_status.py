@@ -34,7 +34,7 @@ class Status(SfTest):
         self.assertRegex(done.stdout, r"! instance broken: .*404.*\n  .*delete")
         self.assertIn("All is well", self.sf("status", client=bob))
         self.assertRegex(self.run_sf("status", client=self.admin).stdout,
-                         rf"(?s)h1 +up, serves networks +\d.*Database: +1 of 1.*instance {ann.namespace}/broken")
+                         rf"(?s)h1 +up, network node +\d.*Database: +1 of 1.*instance {ann.namespace}/broken")
         for path in ("/livez", "/readyz", "/healthz"):
             self.assertEqual(200, bob.bare("GET", path).status)
 
@@ -66,7 +66,7 @@ class Status(SfTest):
         self.assertEqual([], self.events("--since", "2999-01-01", client=ann) + self.events(uuid) + self.events("box"))
 
         self.assertEqual(self.events(client=ann), self.events("--since", "2020-01-01T06:47:00Z", client=ann))
-        self.assertIn("the types are audit, mutate", self.run_sf("events", "-t", "nosuch", client=ann).stderr)
+        self.assertIn("valid types: audit, mutate", self.run_sf("events", "-t", "nosuch", client=ann).stderr)
 
         self.as_admin("namespace", "delete", ann.namespace)
         self.assertIn(f"{ann.namespace}/second from {address}", self.as_admin("--namespace", ann.namespace, "events"))

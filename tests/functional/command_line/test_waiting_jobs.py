@@ -53,7 +53,7 @@ class Waiting(RunTest):
     def test_a_job_names_each_reason_once_holds_nothing_and_outlives_a_restart(self):
         self.limit(instances=1)
         holder = self.client.create("holder")
-        self.assertRegex(self.refusal("--memory", "128"), r"\Asf: .*limit for instances.*add --wait 1h\n\Z")
+        self.assertRegex(self.refusal("--memory", "128"), r"\Asf: .*instance quota exceeded.*add --wait 1h\n\Z")
         self.assertIn("gave up after 1 s", self.refusal("--memory", "128", "--wait", "1s"))
         job = self.waiter("--reach", "none")
         self.says(job, "holder; waiting for quota")
@@ -68,14 +68,14 @@ class Waiting(RunTest):
         self.assertNotIn("waiting", self.end(job))
 
     def test_what_can_never_fit_fails_at_once(self):
-        never = r"\Asf: .*{}.*; waiting cannot help\n\Z".format
-        self.assertRegex(self.refusal("--wait", "1h", "--memory", "2000G"), never("no node has room"))
+        never = r"\Asf: .*{}.*; waiting will not help\n\Z".format
+        self.assertRegex(self.refusal("--wait", "1h", "--memory", "2000G"), never("no node has capacity"))
         self.assertNotIn("--wait", self.refusal("--memory", "2000G"))
         self.limit(instances=1, memory=100)
         self.addCleanup(self.client.delete, self.client.create("holder")["uuid"])
-        self.assertRegex(self.refusal("--wait", "1h", "--memory", "128"), never("limit for MB of memory"))
+        self.assertRegex(self.refusal("--wait", "1h", "--memory", "128"), never("memory quota exceeded"))
         self.drain()
-        self.assertRegex(self.refusal("--wait", "1h", "--memory", "128"), never("also exceeds the limit"))
+        self.assertRegex(self.refusal("--wait", "1h", "--memory", "128"), never("also exceeds the memory quota"))
 
     def test_a_job_waits_for_an_address(self):
         network = self.client.call("POST", "/networks", {"name": "small", "netblock": "10.9.0.0/29"})["uuid"]

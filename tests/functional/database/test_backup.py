@@ -54,7 +54,7 @@ class Backup(ThreeNodes):
     def backup(self):
         done = self.nodes[0].tool(*BACKUP, self.file)
         self.assertEqual(0, done.returncode, done)
-        self.assertRegex(done.stderr, rf"The cluster {self.cluster_id} is backed up, as of 20\d\d-.*Z")
+        self.assertRegex(done.stderr, rf"Backed up cluster {self.cluster_id} as of 20\d\d-.*Z")
         self.addCleanup(self.path(self.file).unlink, missing_ok=True)
         return self.path(self.file).read_text()
 
@@ -152,7 +152,7 @@ class Backup(ThreeNodes):
         self.assertEqual([], self.tables(self.database))
         mark = len(second.log.read_text())  # The node logs it once, maybe before the command has ended.
         self.assertEqual(0, first.tool("migrate").returncode)
-        wait_for(lambda: "nothing is reconciled for now error=the database belongs to another cluster"
+        wait_for(lambda: "nothing is reconciled for now error=the database does not belong to cluster"
                  in second.log.read_text()[mark:], 30, "it sees that this is not its database",
                  second.tail)
         for node in self.nodes:
@@ -173,7 +173,7 @@ class Backup(ThreeNodes):
         self.assertEqual(before, self.sums(self.database))
         done = first.tool("restore", "--replace", self.file)
         self.assertEqual(0, done.returncode, done)
-        self.assertRegex(done.stdout, rf"The cluster {self.cluster_id} is as it was at .*Start its nodes")
+        self.assertRegex(done.stdout, rf"Restored cluster {self.cluster_id} as of .*Start its nodes")
 
     def assert_written(self, made, deleted):
         """Everything that was acknowledged before the backup began is in it."""
@@ -199,7 +199,7 @@ class Backup(ThreeNodes):
         second = self.nodes[1]
         view = wait_for(lambda: (view := self.here.show(doomed))["state"] == "error" and view, 30,
                         "what has no disks is in error", second.tail)
-        self.assertIn("could not be started again", view["error_message"])
+        self.assertIn("could not be restarted", view["error_message"])
         self.assertFalse(second.folder(doomed).exists())
         self.assertEqual([], [name for name in second.domains() if name.endswith(doomed)])
         self.assertEqual(404, self.here.request("GET", f"/instances/{late}").status)
@@ -216,10 +216,10 @@ class Backup(ThreeNodes):
         def newer(lines):
             lines[0]["schema"] += 1
 
-        wrong = {"its end is missing": "".join(text.splitlines(True)[:-1]),
-                 "it is cut off": text[:len(text) // 2],
-                 "something in it is not as it was written": text.replace("system", "sistem", 1),
-                 "this is not a backup": "-- MariaDB dump 10.19\n",
+        wrong = {"unexpected end of file": "".join(text.splitlines(True)[:-1]),
+                 "truncated or too long": text[:len(text) // 2],
+                 "checksum mismatch": text.replace("system", "sistem", 1),
+                 "not a Shaken Fist backup": "-- MariaDB dump 10.19\n",
                  f"the backup has schema version {head['schema'] + 1}": rewritten(text, newer),
                  "cannot read": None}
         other = self.elsewhere()
@@ -260,7 +260,7 @@ class Backup(ThreeNodes):
         other = self.elsewhere()
         done = other.tool("backup", "/srv/none.backup")
         self.assertEqual(1, done.returncode, done)
-        self.assertIn("the database has no cluster", done.stderr)
+        self.assertIn("the database contains no cluster", done.stderr)
         self.assertEqual([], list(self.path("/srv").glob("none.backup*")))
         self.assertEqual([], self.tables(other.database))
 

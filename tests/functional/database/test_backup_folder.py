@@ -93,7 +93,7 @@ class BackupFolder(ThreeNodes):
             self.delete(name)
             backups[name] = self.backdate_newest(days)
         self.damage(self.first.storage / "blobs" / self.upload(self.first, "lost"))
-        self.assertIn("lacks 1 of 1 files, so nothing is pruned", self.run_timer(status=1))
+        self.assertIn("is missing 1 of 1 files, so nothing was pruned", self.run_timer(status=1))
         self.delete("lost")
         whole = backups["recent"].read_bytes()
         self.damage(backups["recent"])
@@ -124,7 +124,7 @@ class BackupFolder(ThreeNodes):
             self.assertEqual(good, len(self.saved() & digests))
         for digest in digests:
             self.damage(self.folder / "blobs" / digest)
-        self.assertIn("Files verified: 3, of which 3 damaged.", self.save("--verify"))
+        self.assertIn("Files verified: 3 (3 damaged).", self.save("--verify"))
         self.assertEqual(digests, self.saved())
 
     @slow
@@ -136,7 +136,7 @@ class BackupFolder(ThreeNodes):
         rotten = self.damage(file)
         (self.first.storage / "blobs" / digest).write_bytes(bytes(len(rotten)))
         for flag in ("--verify", "--prune"):
-            self.assertIn("lacks 1 of 1 files", self.save(flag, status=1))
+            self.assertIn("is missing 1 of 1 files", self.save(flag, status=1))
         self.assertIn(f"{digest} (damaged)", self.first.tool("backup", "--list", FOLDER).stdout)
         self.delete("rotten")
         self.assertIn("earlier ones have damaged files", self.run_timer(status=1))
@@ -157,7 +157,7 @@ class BackupFolder(ThreeNodes):
         self.assertRegex(rows[3][4], r"^2027-01-02T21:\d\d:\d\dZ$")
         self.assertEqual(b"notes\n", (self.bed.disk("h1") / rows[3][5].lstrip("/")).read_bytes())
         label.write_text(json.dumps(json.loads(label.read_text()) | {"cluster": self.cluster_id}))
-        self.assertIn("Files verified: 4, of which 0 damaged.", self.save("--verify"))
+        self.assertIn("Files verified: 4 (0 damaged).", self.save("--verify"))
         self.schedule()
         self.run_timer()
         self.assertEqual(before, {file: file.read_bytes() for file in before})
@@ -180,14 +180,14 @@ class BackupFolder(ThreeNodes):
         then = int(time.time()) - 400 * 86400
         self.set_row("saved_at", str(then))
         self.assertEqual(0, self.second.tool("backup", "--off").returncode)
-        self.assertEqual("The daily backup is off.\n", self.run_timer())
+        self.assertEqual("The daily backup is disabled.\n", self.run_timer())
         wait_status(late=0, old=1)
         self.assertRegex(self.second.status()[1], "Notice: .*400 days old")
         self.assertEqual(then, self.second.figure("backup_timestamp_seconds"))
 
     def test_a_repeat_reads_only_new_files_and_only_prune_deletes(self) -> None:
         near, far = self.upload(self.first, "near"), self.upload(self.second, "far")
-        self.assertRegex(self.save(), "(?s)Files: 2, of which 2 new.*on this node's own disk")
+        self.assertRegex(self.save(), r"(?s)Files: 2 \(2 new\).*on this node's own disk")
         self.assertEqual({near, far}, self.saved())
         self.assertEqual([], [path for path in (self.folder, *self.folder.rglob("*")) if path.stat().st_mode & 0o077])
         self.assertNotIn("sfpass", (self.folder / "cluster.json").read_text())
@@ -197,7 +197,7 @@ class BackupFolder(ThreeNodes):
         (self.second.storage / "blobs" / far).write_bytes(bytes(300_000))  # A second reading would fail.
         self.delete("near")
         new = self.upload(self.second, "new")
-        self.assertIn("Files: 2, of which 1 new", self.save())
+        self.assertIn("Files: 2 (1 new)", self.save())
         self.assertEqual(({near, far, new}, 2), (self.saved(), len(self.backups())))
 
         (self.folder / "notes").write_text("of the operator")
@@ -216,7 +216,7 @@ class BackupFolder(ThreeNodes):
         said = self.save("--prune", status=1)
         self.assertRegex(said, f"Not saved: .*/away.*: node {self.second.name}: ")
         self.assertRegex(said, f"Not saved: .*/damaged.*: node {self.first.name}: the file is damaged")
-        self.assertIn("lacks 2 of 3 files, so nothing is pruned", said)
+        self.assertIn("is missing 2 of 3 files, so nothing was pruned", said)
         self.assertEqual({old, good}, self.saved())
         self.assertIn(good.encode(), max(self.backups().items())[1])
         wait_for(lambda: "Saved:      never" in self.first.status()[1], 15, "that backup does not count")
@@ -244,7 +244,7 @@ class BackupFolder(ThreeNodes):
         self.upload(self.first, "new", os.urandom(3 << 20))
         self.assertIn("No space left", self.save("--prune", status=1))
         self.bed.run("h1", "rm", path)
-        self.assertIn("Files: 1, of which 1 new", self.save("--prune"))
+        self.assertIn("Files: 1 (1 new)", self.save("--prune"))
 
     def test_the_timer_frees_a_full_disk_but_keeps_the_last_good_backup(self) -> None:
         self.enterContext(small_disk(self.first, FOLDER, "size=8m"))
@@ -261,9 +261,9 @@ class BackupFolder(ThreeNodes):
 
         small = self.upload(self.first, "small")
         self.damage(self.first.storage / "blobs" / self.upload(self.first, "lost", os.urandom(1000)))
-        self.assertIn("lacks 1 of 2 files", self.run_timer(status=1))
+        self.assertIn("is missing 1 of 2 files", self.run_timer(status=1))
         self.assertEqual(["older", "good", "rotten"], [name for name, path in backups.items() if path.exists()])
-        wait_for(lambda: "Notice: the disk of the daily backup" in self.second.status()[1], 15, "low space is a notice")
+        wait_for(lambda: "Notice: the daily backup's disk" in self.second.status()[1], 15, "low space is a notice")
 
         self.upload(self.first, "huge", os.urandom(4 << 20))
         self.assertIn("No space left", self.run_timer(status=1))
@@ -328,19 +328,19 @@ class BackupFolder(ThreeNodes):
         self.assertEqual(1, len(list(self.folder.glob("blobs/*.partial"))))
         self.assertEqual(before, self.backups())
         self.delete("large")
-        self.assertIn("Files: 1, of which 0 new", self.save())
+        self.assertIn("Files: 1 (0 new)", self.save())
         self.assertEqual(({kept}, []), (self.saved(), list(self.folder.rglob("*.partial"))))
 
     def test_a_folder_that_is_in_other_use_stays_as_it_is(self) -> None:
         self.assertIn("mount its disk", self.first.tool("backup", "--to", f"{FOLDER}/below/").stderr)
         (self.folder / "photos").mkdir(parents=True)
         self.folder.chmod(0o755)
-        self.assertIn("has other files", self.save(status=1))
+        self.assertIn("contains other files", self.save(status=1))
         self.assertEqual((0o755, ["photos"]), (self.folder.stat().st_mode & 0o777, os.listdir(self.folder)))
         (self.folder / "photos").rmdir()
         with open(self.folder / "lock", "wb") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            self.assertIn("another backup writes", self.save(status=1))
+            self.assertIn("another backup is writing", self.save(status=1))
         (self.folder / "cluster.json").write_text(json.dumps({"cluster": "other"}))
         self.assertIn("backups of another cluster", self.save("--prune", status=1))
         self.assertEqual({}, self.backups())

@@ -57,7 +57,7 @@ class SavedSnapshots(SavedBox):
         older, last = self.snapshot("base"), self.snapshot("nightly")
         self.bed.sql(self.database, "UPDATE artifacts SET created_at = created_at - 86400 *"
                      " IF(source_url LIKE '%/nightly', 365.5, 400)")
-        self.assertIn("Most days since an instance's last snapshot: 365 (team/box).", self.prune())
+        self.assertIn("Longest time since an instance's last snapshot, in days: 365 (team/box).", self.prune())
         self.sf("instance", "delete-snapshot", "box", "nightly")
         uuid = self.rebuild()["uuid"]
         # Without the daemon, this snapshot stays under way.
@@ -70,7 +70,7 @@ class SavedSnapshots(SavedBox):
         wait_for(lambda: "started again" in self.client.history(uuid), 10, "the test driver has its domain again")
         self.assertCountEqual(older + last, self.saved_marks())
         for text in said:
-            self.assertRegex(text, "(?s)without a snapshot: 0.*Kept: the snapshot box/nightly.*team/box is under way")
+            self.assertRegex(text, "(?s)without a snapshot: 0.*Kept snapshot box/nightly.*team/box is in progress")
 
         newer = self.snapshot("nightly")
         self.assertNotIn("Kept", self.prune())
@@ -98,7 +98,7 @@ class SavedThinSnapshots(SavedBox):
         self.prune()
         taken, = [one for one in self.client.call("GET", "/artifacts") if one["source_url"].endswith("/vda")]
         self.client.call("DELETE", f"/artifacts/{taken['uuid']}")
-        self.assertIn("Kept: the snapshot box of team", self.prune())
+        self.assertIn("Kept snapshot box of team", self.prune())
         thin, base = [row for row in self.listed() if row[3] == "vda"]
         self.assertEqual(("snapshot", "base"), (thin[1], base[1]))
         with tempfile.TemporaryDirectory() as home:

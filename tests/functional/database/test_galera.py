@@ -74,7 +74,7 @@ class Galera(ThreeNodes):
                 self.wait_all_on(1)
                 costs[f"{server} back"] = load.outage(self.since)
             costs["1 frozen"] = self.broken(load, "freeze", 1)
-            self.nodes[0].wait_problem("2 of 3 replicas of the database")
+            self.nodes[0].wait_problem("2 of 3 database replicas")
             self.bed.server("thaw", 1)
             wait_for(lambda: self.bed.server("state", 1) == "Synced", 60, "1 is synced", self.explain)
             self.wait_all_on(1)

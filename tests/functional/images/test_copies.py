@@ -233,7 +233,7 @@ class Copies(ThreeNodes):
         for node in holders:
             wait_for(lambda node=node: self.states(third).get(node.name) in ("unreachable", "dead"),
                      15, f"{node.name} is away", third.tail)
-        where = ", ".join(sorted(node.name for node in holders)) + ", and none answers"
+        where = ", ".join(sorted(node.name for node in holders)) + " (unavailable)"
         self.assertIn(where, client.refused(503, "GET", f"/blobs/{blob}/data"))
         third.wait_problem("whose nodes are all down")
         made = client.create("away", f"sf://blob/{blob}", placed_on=third.name)["uuid"]

@@ -70,7 +70,7 @@ class Damage(DamageCase):
         here, _ = self.replicas(blob)
         damage.change_byte(here, 5)
         with tempfile.TemporaryDirectory() as directory:
-            self.assertIn("from its start", self.fails(REFUSED, "artifact", "download", "file", f"{directory}/file"))
+            self.assertIn("from the start", self.fails(REFUSED, "artifact", "download", "file", f"{directory}/file"))
             self.assertEqual([], os.listdir(directory))
         self.assertEqual(data, damage.download(self.client, blob))
         wait_for(lambda: damage.is_good(here), 30, "it is repaired", self.node.tail)
@@ -138,7 +138,7 @@ class Damage(DamageCase):
         self.rebuild("--undo")
         self.assertEqual(later, self.read())
         self.assertIn("not repaired", self.verify(status=1))
-        self.node.wait_problem("damaged files that it cannot repair")
+        self.node.wait_problem("damaged files that cannot be repaired")
         wait_for(lambda: not self.holders(blob), 30, "no replica counts", self.other.tail)
 
         with tempfile.TemporaryDirectory() as directory:
@@ -150,7 +150,7 @@ class Damage(DamageCase):
         self.assertEqual(written[0], self.read()[0])
 
         self.upload(whole)
-        wait_for(lambda: all(map(damage.is_good, files)) and "cannot repair" not in self.node.status()[1], 60,
+        wait_for(lambda: all(map(damage.is_good, files)) and "cannot be repaired" not in self.node.status()[1], 60,
                  "the same bytes repair all replicas", self.other.tail)
 
 
@@ -179,5 +179,5 @@ class OnlyReplica(DamageCase):
         self.upload(data)
         damage.change_byte(self.node.storage / "blobs" / hashlib.sha256(data).hexdigest(), 5)
         self.drain()
-        self.node.wait_problem("damaged files that it cannot repair")
+        self.node.wait_problem("damaged files that cannot be repaired")
         self.warns(f"{self.node.name} has damaged files", "node", "drain", self.node.name, client=self.admin)

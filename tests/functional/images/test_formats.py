@@ -81,7 +81,7 @@ class Formats(SfTest):
     def bad_files(self):
         files = self.files
         for name in sorted(files.keys() - {"fixed.vhd"}):  # Without its footer, that is a raw disk.
-            yield f"cut-{name}", files[name][:len(files[name]) * 2 // 3], "cut off|truncated"
+            yield f"cut-{name}", files[name][:len(files[name]) * 2 // 3], "truncated"
         child = self.make("child.vmdk", "qemu-img create -q -f vmdk -F vmdk -b sparse.vmdk $1")
         yield "child.vmdk", child, "refers to a parent"
         yield "child.ova", self.make("child.ova", "tar -cf $1 child.vmdk"), "refers to a parent"
@@ -97,9 +97,9 @@ class Formats(SfTest):
         yield "setup.ova", installer, "2 disks: blank.vmdk, a.iso"
         yield "cds.tar", self.make("cds.tar", "tar -cf $1 a.iso b.iso"), "2 disks: a.iso, b.iso"
         yield "link.tar", self.make("link.tar", "ln -s disk.raw link; tar -cf $1 link notes"), "only: link, notes"
-        yield "locked.zip", self.make("locked.zip", "zip -q1 -P secret $1 stream.vmdk"), "has a password"
+        yield "locked.zip", self.make("locked.zip", "zip -q1 -P secret $1 stream.vmdk"), "is password-protected"
         deflate64 = patched(self.make("windows.zip", "zip -q1 $1 dynamic.vhd"), 8, b"\x09")
-        yield "windows.zip", deflate64, "the Deflate64 of Windows"
+        yield "windows.zip", deflate64, "Windows' Deflate64"
         yield "many.tar", self.make("many.tar", "yes notes | head -1001 | tar -cf $1 -T -"), "more than 1000 entries"
 
     def test_a_bad_file_is_refused_with_its_cause(self):
@@ -128,6 +128,6 @@ class Formats(SfTest):
         self.client.delete(made["uuid"])
         self.assertEqual(["debian:13", "cirros"], [disk["base"] for disk in made["disk_spec"]])
         self.assertEqual(self.empty, self.client.call("POST", "/artifacts", {"url": "cirros"})["source_url"])
-        self.assertIn("near names are debian:13", self.fails(1, "instance", "create", "x", "1", "128", "-d", "deb"))
+        self.assertIn("similar names: debian:13", self.fails(1, "instance", "create", "x", "1", "128", "-d", "deb"))
         for typed, offered in ((["8@d"], "8@debian:13"), (["8", "@", "d"], "@debian:13"), (["debian", ":"], "13")):
             self.assertEqual(f"{offered}\n", self.sf("complete", "--", "instance", "create", "-d", *typed))

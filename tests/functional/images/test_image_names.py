@@ -42,11 +42,11 @@ class ImageNames(SfTest):
         self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
         self.addCleanup(self.as_system, "label", "delete", name)
         self.as_system("artifact", "upload", self.file(), name, "--shared")
-        self.warns("has meant sf://upload/", "image", "add", name, self.file(), client=self.admin)
+        self.warns("previously referred to sf://upload/", "image", "add", name, self.file(), client=self.admin)
         steps = ((lambda: None, f"sf://upload/system/{name}"),
                  (lambda: self.as_system("image", "share", name), f"sf://label/system/{name}"),
                  (lambda: self.sf("artifact", "upload", self.file(), name), f"sf://upload/{own}/{name}"),
-                 (lambda: self.warns("has meant sf://upload/", "image", "add", name, self.file()),
+                 (lambda: self.warns("previously referred to sf://upload/", "image", "add", name, self.file()),
                   f"sf://label/{own}/{name}"))
         for step, meaning in steps:
             step()
@@ -54,10 +54,11 @@ class ImageNames(SfTest):
             self.assertEqual((meaning, image["blob_uuid"]), (image["url"], self.blob_of_disk(name)))
         self.assertLessEqual({meaning for _, meaning in steps[:-1]}, self.listed().keys())
         self.assertEqual(f"{name}\n", self.sf("complete", "--", "run", "2-t"))
-        self.assertIn(f"now means sf://upload/{own}/", self.run_sf("image", "rm", name).stderr)
-        self.assertIn("which alone can change it", self.fails(REFUSED, "image", "rm", f"sf://label/system/{name}"))
+        self.assertIn(f"now refers to sf://upload/{own}/", self.run_sf("image", "rm", name).stderr)
+        self.assertIn("only that namespace can change it",
+                      self.fails(REFUSED, "image", "rm", f"sf://label/system/{name}"))
 
-        self.assertIn("cirros means the image of a vendor", self.run_sf("label", "set", "cirros", name).stderr)
+        self.assertIn("cirros refers to a vendor image", self.run_sf("label", "set", "cirros", name).stderr)
         self.assertEqual(("short_name", "label"),
                          tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
 
@@ -118,17 +119,17 @@ class ImageNames(SfTest):
         for name in ("Debian:13", "none", "12", "8G", "a/b", "label:x", "a b"):
             self.fails(USAGE, "image", "add", name, self.file())
         before = self.listed()["mine"]
-        self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", self.offer("page", b"<html>")))
+        self.assertIn("is not a disk image", self.fails(REFUSED, "image", "add", "mine", self.offer("page", b"<html>")))
         whole = (self.here / "disk.qcow2").read_bytes()
         for content in (b"", b"text", whole[:1000]):
             (self.here / "bad").write_bytes(content)
-            self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", str(self.here / "bad")))
+            self.assertIn("is not a disk image", self.fails(REFUSED, "image", "add", "mine", str(self.here / "bad")))
         (self.here / "packed").write_bytes(gzip.compress(whole))
         self.sf("image", "add", "packed", str(self.here / "packed"))
         self.assertIn("404", self.fails(REFUSED, "image", "add", "mine", f"{url}.missing"))
         self.assertEqual(before, self.listed()["mine"])
-        self.assertIn("near names are mine\n", self.fails(NOT_FOUND, "image", "show", "mien"))
-        self.assertIn("near names are debian:12, debian:13\n", self.fails(
+        self.assertIn("similar names: mine\n", self.fails(NOT_FOUND, "image", "show", "mien"))
+        self.assertIn("similar names: debian:12, debian:13\n", self.fails(
             REFUSED, "instance", "create", "box", "debian:11", "-I", ""))
 
     def test_a_group_keeps_the_image_that_it_found_and_rm_names_it(self):
@@ -137,22 +138,22 @@ class ImageNames(SfTest):
         group = self.client.call("POST", "/groups", request)
         full_name = f"sf://upload/{self.client.namespace}/base"
         self.assertEqual(full_name, group["instance"]["disk"][0]["base"])
-        self.warns("has meant sf://upload/", "image", "add", "base", self.file())
+        self.warns("previously referred to sf://upload/", "image", "add", "base", self.file())
         self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", request)["verdict"])
         self.assertEqual([["web"], []], [self.listed()[name]["groups"] for name in (full_name, "base")])
 
         done = self.run_sf("group", "set", "web", "-d", "base")
-        self.assertEqual((0, True), (done.returncode, done.stderr.endswith(f"here, and not {full_name}\n")))
+        self.assertEqual((0, True), (done.returncode, done.stderr.endswith(f"here, not to {full_name}\n")))
         self.sf("image", "add", "base", self.file())
         self.sf("group", "roll", "web")
         self.assertEqual(self.listed()["base"]["blob_uuid"], self.client.show("web-1")["disks"][0]["blob_uuid"])
-        self.assertIn("can make no members: web. Add --yes", self.fails(REFUSED, "image", "rm", "base"))
+        self.assertIn("cannot create members: web. Pass --yes", self.fails(REFUSED, "image", "rm", "base"))
         self.assertEqual(REFUSED, self.typed("image", "rm", "base", keys="n\n")[0])
         self.assertEqual(0, self.typed("image", "rm", "base", keys="y\n")[0])
         self.assertEqual(full_name, self.listed()["base"]["url"])
-        self.warns("has meant sf://upload/", "image", "add", "base", self.file())
+        self.warns("previously referred to sf://upload/", "image", "add", "base", self.file())
         done = self.run_sf("image", "rm", "base", "--yes")
-        self.assertEqual((0, f"sf: warning: base now means {full_name}\n"), (done.returncode, done.stderr))
+        self.assertEqual((0, f"sf: warning: base now refers to {full_name}\n"), (done.returncode, done.stderr))
         self.assertEqual(full_name, self.listed()["base"]["url"])
 
     def test_a_file_is_uploaded_once(self):
@@ -163,7 +164,7 @@ class ImageNames(SfTest):
         upload, = [one for one in self.listed().values() if one["namespace"] == self.client.namespace]
         self.assertEqual(["one", "two"], upload["instances"])
         self.assertEqual(1, self.client.history(upload["artifact_uuid"], "artifacts").count("uploaded as my-disk-"))
-        self.assertIn("neither a file here nor a URL", self.fails(USAGE, "instance", "create", "x", "images/none"))
+        self.assertIn("an existing local file or a URL", self.fails(USAGE, "instance", "create", "x", "images/none"))
 
     def test_a_private_label_of_system_stays_private_and_its_instances_can_be_rebuilt(self):
         name, file = f"private-{self.client.namespace}", self.file()
@@ -174,7 +175,7 @@ class ImageNames(SfTest):
         self.client.wait(made["uuid"], "created")
         answer = self.client.insist("POST", "/instances/lesson/rebuild")
         self.assertEqual((200, made["disks"][0]["blob_uuid"]), (answer.status, answer.json["disks"][0]["blob_uuid"]))
-        self.assertIn("the same image as before", answer.headers["Warning"])
+        self.assertIn("reuses its previous image", answer.headers["Warning"])
 
         self.sf("image", "add", "same-file", file)
         self.assertNotIn(name, self.listed())

@@ -59,16 +59,16 @@ class Hostile(NodeTest):
     def test_a_hostile_source_fails_with_its_cause_and_leaves_nothing(self):
         raw = disk_images.raw(b"hostile")
         sources = {  # source -> expected error text
-            "half": (Half(raw), r"\d+ of 1048576 bytes came"),
+            "half": (Half(raw), r"received \d+ of 1048576 bytes"),
             "stall": (Stall(raw), r"stalled"),
             "404": (Status(404), r"404"),
             "500": (Status(500), r"500"),
-            "longer": (Lie(raw, len(raw) * 2), r"1048576 of 2097152 bytes came"),
+            "longer": (Lie(raw, len(raw) * 2), r"received 1048576 of 2097152 bytes"),
             "bomb.gz": (disk_images.gzip_bomb(4), r"unpacks to more than the limit"),
             "backing": (disk_images.backing_file("/etc/passwd"), r"backing file"),
             "external": (disk_images.external_data_file(), r"external data file"),
             "10T": (disk_images.qcow2("10T"), r"virtual size of 10995116277760 bytes exceeds"),
-            "cut": (disk_images.qcow2()[:1000], r"header|qcow2|cut off|outside"),
+            "cut": (disk_images.qcow2()[:1000], r"header|qcow2|truncated|outside"),
             "garbage": (b"garbage! " * 1000, r"not a disk image|garbage|boot|partition|format"),
             "empty": (b"", r"empty|0 bytes|no bytes|zero"),
             "vmdk": (b"KDMV" + bytes(2 << 20), r"(?i)vmdk"),
@@ -76,14 +76,14 @@ class Hostile(NodeTest):
             "twice.gz": (disk_images.compressed(disk_images.compressed(raw)["gz"])["gz"],
                          r"compressed more than once"),
             "broken.gz": (disk_images.compressed(raw)["gz"][:-100] + bytes(100),
-                          r"compression is broken"),
+                          r"compressed data is corrupt"),
         }
         urls = {name: self.offer(name, script) for name, (script, _) in sources.items()}
         loop = self.offer("loop", Status(302, Location=self.path("loop")))
         urls["loop"], sources["loop"] = loop, (None, r"(?i)redirect")
         # A redirect to a file of the host, and an address where no server listens.
         urls["file"] = self.offer("file", Status(302, Location="file:///etc/passwd"))
-        sources["file"] = (None, r"neither http nor https")
+        sources["file"] = (None, r"a protocol other than http or https")
         urls["refused"] = f"http://{self.bed.settings['BED_MACHINE']}:1/x"
         sources["refused"] = (None, r"(?i)connect")
 
@@ -185,7 +185,7 @@ class Targets(NodeTest):
             "http://169.254.169.254/latest/meta-data": "169.254.169.254, which is link-local",
             f"{self.node.url}/": f"{self.bed.address('h2')}, which is an address of a node"}
         for to, url in redirects.items():
-            targets[url] = f"{to}: it leads to "
+            targets[url] = f"{to}: it points to "
         for url, cause in targets.items():
             with self.subTest(url):
                 message = self.failure(url)
@@ -203,7 +203,7 @@ class Targets(NodeTest):
         uuid = self.client.create("x", f"{self.node.url}/openapi.json")["uuid"]
         self.assertIn("not a disk image", self.client.wait(uuid, "error", 60)["error_message"])
         message = self.failure(self.offer("image", disk_images.raw(b"denied")))
-        self.assertIn(f"{machine}, which IMAGE_DENY lists as '{machine}/32'", message)
+        self.assertIn(f"{machine} is blocked by the IMAGE_DENY entry '{machine}/32'", message)
         self.assertEqual([], self.images.statuses(self.path("image")))
 
 

@@ -148,7 +148,7 @@ class AfterDeletion(SnapshotCase):
             series.append(re.search(r"nightly-\d{8}-\d{6}", self.instance("snapshot box nightly --keep 2"))[0])
         self.assertEqual(others + series[1:], names())
         self.limit(disk=2)
-        self.assertIn("its limit", self.refused(REFUSED, "snapshot box nightly --keep 1"))
+        self.assertIn("quota exceeded", self.refused(REFUSED, "snapshot box nightly --keep 1"))
         self.assertEqual(others + series[1:], names())
 
     def test_a_guess_works_or_names_the_command(self):
@@ -160,14 +160,14 @@ class AfterDeletion(SnapshotCase):
                                    (USAGE, "clone box", "--snapshot"),
                                    (REFUSED, "rebuild box good", "sf instance restore box good"),
                                    (NOT_FOUND, "restore box bad", "has good"),
-                                   (REFUSED, "restore box good --as other", "keeps its name"),
-                                   (USAGE, "snapshot box --keep 2", "needs a name"),
+                                   (REFUSED, "restore box good --as other", "cannot rename it"),
+                                   (USAGE, "snapshot box --keep 2", "requires a snapshot name"),
                                    (USAGE, "snapshot box good --keep 0", "at least 1"),
                                    (USAGE, "create copy --snapshot good", "INSTANCE/SNAPSHOT"),
                                    (USAGE, "create copy --snapshot /good", "empty"),
-                                   (USAGE, "create copy --snapshot box/good --uefi", "does not go with")):
+                                   (USAGE, "create copy --snapshot box/good --uefi", "cannot be used with")):
             self.assertIn(text, self.refused(status, line))
-        self.assertIn("returns to the snapshot good", self.typed("instance", "restore", "box", keys="n\n")[1])
+        self.assertIn("will be restored to snapshot good", self.typed("instance", "restore", "box", keys="n\n")[1])
         self.assertEqual(later, self.read())
         flags = f"--snapshot good --cpus 2 --memory 96 --disk-size 3G -p {self.other.name} --yes"
         self.assertEqual(0, self.typed("instance", "restore", "box", *flags.split())[0])
@@ -180,14 +180,14 @@ class AfterDeletion(SnapshotCase):
     def test_a_newer_snapshot_without_a_name_is_not_passed_over(self):
         self.snapshot()
         later = self.write()
-        self.assertIn("only a snapshot with a name", self.typed("instance", "snapshot", "box")[1])
+        self.assertIn("only named snapshots", self.typed("instance", "snapshot", "box")[1])
         said = self.refused(REFUSED, "restore box")
         self.assertIn("sf instance restore box before", said)
         self.warnings(re.search("create NAME[^;]*", said)[0])
         made = self.client.show("NAME")
         self.assertEqual(later[0], marks.mark_on_disk(self.node_named(made["node"]), made["uuid"]))
         self.instance("delete box")
-        self.assertIn("has no name", self.refused(REFUSED, "restore box"))
+        self.assertIn("is unnamed", self.refused(REFUSED, "restore box"))
 
     def test_an_image_of_several_disks_warns_and_own_images_come_first(self):
         self.snapshot()
@@ -195,7 +195,7 @@ class AfterDeletion(SnapshotCase):
         self.assertIn("only the first disk",
                       self.warnings(f"create half 1 128 -d sf://snapshot/{taken['artifact_uuid']}"))
         self.client.call("POST", "/label/mine", {"blob_uuid": taken["disks"][0]["blob_uuid"]})
-        self.assertIn("there are mine, ", self.refused(REFUSED, "rebuild box unheard-of"))
+        self.assertIn("available images: mine, ", self.refused(REFUSED, "rebuild box unheard-of"))
         self.assertRegex(self.typed("image", "list")[1].splitlines()[1], "^mine ")
 
     def test_a_terminal_deletes_nothing_if_a_name_is_unknown(self):

@@ -173,11 +173,11 @@ class Agent(ThreeNodes):
         wait_for(lambda: self.third.call("GET", f"/instances/{self.uuid}/snapshot")[0]["state"]
                  == "created", 60, "there is a blob larger than an upload", self.nodes[0].tail)
         failed = self.ended(self.ask("put", blob_uuid=disk, path="/tmp/x", mode=420), ["error"])
-        self.assertRegex(failed["error_message"], "has more than 4194304 bytes")
+        self.assertRegex(failed["error_message"], "is larger than 4194304 bytes")
         large = self.ended(self.ask("execute", command_line="head -c 5242880 /dev/zero >/tmp/big"))
         self.assertEqual(0, large["results"]["0"]["return-code"])
         failed = self.ended(self.ask("get", path="/tmp/big"), ["error"])
-        self.assertRegex(failed["error_message"], "more than 4194304 bytes")
+        self.assertRegex(failed["error_message"], "larger than 4194304 bytes")
         self.execute("rm /tmp/big")
         self.assertEqual([], list((self.nodes[0].storage / "blobs/incoming").iterdir()))
 
@@ -254,7 +254,7 @@ class Agent(ThreeNodes):
             self.assertEqual((0, "from here\n", ""), sf("instance", "download", "inside", "/tmp/u", "-"))
             self.assertEqual((0, "", ""), sf("instance", "download", "inside", "/tmp/u", folder))
             self.assertTrue(os.access(f"{folder}/u", os.X_OK))
-        self.assertIn("no standard input", sf("instance", "execute", "inside", "true", stdin="x")[2])
+        self.assertIn("standard input was not passed", sf("instance", "execute", "inside", "true", stdin="x")[2])
         mute = self.here.create("agentless")["uuid"]
         self.assertEqual(6, sf("--async", "continue", "instance", "execute", mute, "true")[0])
         self.here.delete(mute)
@@ -291,7 +291,7 @@ class Agent(ThreeNodes):
                 self.nodes[0].ended(60)
                 self.nodes[0].start()
                 failed = self.ended(operation, ["error"])
-                self.assertRegex(failed["error_message"], "was stopped while it was done")
+                self.assertRegex(failed["error_message"], "was stopped while the operation was running")
                 self.assertEqual(f"{happens}\n", self.execute(
                     f"cat /tmp/{step} 2>/dev/null | wc -l")["stdout"])
 

@@ -234,7 +234,7 @@ class Changes(ThreeNodes):
         old = self.create(request)
         answer = self.client.request("POST", "/instances/box/rebuild", {"dry_run": True})
         self.assertEqual((False, old), (answer.json["keeps_old_disks"], self.client.show("box")))
-        self.assertIn("no room for both", answer.headers["Warning"])
+        self.assertIn("not enough capacity for both", answer.headers["Warning"])
         self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
         self.assertFalse(node.folder(old["uuid"]).exists())
 

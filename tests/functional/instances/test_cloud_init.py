@@ -114,12 +114,12 @@ class Debian13(DebianTest):
 
     def test_a_refused_login_is_no_status_of_a_command(self):
         said = self.shell("sf cp root@box:/etc/hostname .", status=1)
-        self.assertRegex(said, "runs no command for root.*login as the user .alice")
+        self.assertRegex(said, "does not run commands as user root.*login as the user .alice")
 
     def test_a_guest_without_tar_is_named_as_the_cause(self):
         self.shell("sf instance execute box mv /usr/bin/tar /usr/bin/tar.away")
         self.addCleanup(self.shell, "sf instance execute box mv /usr/bin/tar.away /usr/bin/tar")
-        self.assertIn("the guest has no program tar", self.shell("sf cp box:/etc/hostname .", status=1))
+        self.assertIn("tar is not installed in the guest", self.shell("sf cp box:/etc/hostname .", status=1))
 
     def test_cp_and_scp_copy_both_ways(self):
         (self.folder / "owner/site").mkdir()

@@ -89,7 +89,8 @@ class Combinations(test_after_deletion.SnapshotCase):
 
     def test_an_interrupted_rebuild_or_undo_continues_and_is_not_repeated_silently(self):
         written = self.write()
-        for line, kind, status, objection in (("rebuild box", "rebuild", NOT_READY, "may delete the undo"),
+        for line, kind, status, objection in (("rebuild box", "rebuild", NOT_READY,
+                                               "may delete the disks kept for --undo"),
                                               ("restore box --undo", "undo", REFUSED, "already being restored")):
             old = self.place()[1]
             with libvirt_held(self.node):
@@ -137,7 +138,7 @@ class Combinations(test_after_deletion.SnapshotCase):
         before = self.snapshot()
         later = self.snapshot("in-the-same-gb")
         self.limit(disk=1, memory=32)
-        self.assertIn("its limit", self.refused(REFUSED, "restore box before --disk-size 5"))
+        self.assertIn("quota exceeded", self.refused(REFUSED, "restore box before --disk-size 5"))
         self.instance("restore box before")
         self.assertEqual(before, self.read())
         self.instance("restore box --undo")

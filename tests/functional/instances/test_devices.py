@@ -124,7 +124,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         self.assertRegex(str(self.refusal()), "quota_exceeded.*sf namespace limit team --devices 1")
         self.limit(1)
         self.assertEqual("quota_exceeded", self.refusal(devices=[CARD, CARD])[1])
-        self.assertIn("no node offers that device", self.refusal(devices=["1002:744c"])[2])
+        self.assertIn("no node provides the requested device", self.refusal(devices=["1002:744c"])[2])
         self.assertIn("like 10de:2684", self.refusal(devices=["01:00.0"])[2])
         # People also name the card's sound function, because other products require that.
         first = self.create(devices=["[10DE:22BA]", CARD], uefi=True)
@@ -155,8 +155,9 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         # A reboot of the host ends the guest, too.
         domain = self.bed.run("h1", "virsh", "-c", DRIVER, "domname", job["uuid"]).strip()
         self.bed.run("h1", "virsh", "-c", DRIVER, f"undefine {domain}; destroy {domain}")
-        wait_for(lambda: "is in doubt" in (self.here.show("job")["error_message"] or ""), 60, "it says why it is off")
-        self.assertIn("is in doubt", self.here.refused(409, "POST", "/instances/job/poweron"))
+        wait_for(lambda: "may have been replaced" in (self.here.show("job")["error_message"] or ""), 60,
+                 "it says why it is off")
+        self.assertIn("may have been replaced", self.here.refused(409, "POST", "/instances/job/poweron"))
         self.assertEqual([("0000:02:00.0", "free"), ("0000:02:00.0", "gone")], self.states())
         self.reboot_with(bus03={"serial": 8})
         wait_for(lambda: self.here.show("job")["status"] == "running", 60, "it starts when its card is back")
@@ -171,7 +172,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         self.restart()
         self.assertEqual(["0000:00:1f.3 cannot be reset",
                           "0000:04:00.1 belongs to it, but is not bound to vfio-pci",
-                          "QEMU cannot pass a device behind Intel's VMD; switch that off in the firmware"],
+                          "QEMU cannot pass through a device behind Intel VMD; disable VMD in the firmware"],
                          [one["problem"] for one in self.here.call("GET", "/devices")])
         self.assertIn("is not bound to vfio-pci", self.refusal()[2])
         self.assertRegex(self.node.tool("check").stdout, r"devices +note +8086:a348 in slot \S+ is not offered")
@@ -184,7 +185,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         self.node.options["TEMPLATE_PATH"] = "/srv/pci/templates"
         self.addCleanup(self.node.options.pop, "TEMPLATE_PATH")
         self.reboot_with(bus05={})
-        self.assertIn("lacks the lines in {{#pci_functions}}", self.refusal()[2])
+        self.assertIn("is missing the sections {{#pci_functions}}", self.refusal()[2])
         self.assertEqual("pci-2", self.here.call("POST", "/instances",
                                                  self.request(devices=[], windows=True, dry_run=True))["node"])
         self.assertRegex(self.node.tool("check").stdout, r"(?s)\{\{#pci_functions}}.*\{\{#windows}}")

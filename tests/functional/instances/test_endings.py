@@ -58,8 +58,8 @@ class SnapshotsComeFirst(ThreeNodes):
         self.assertIs(for_undo, self.node.set_aside().get(self.uuid))
 
     def test_a_rebuild_silences_the_guest_and_waits(self):
-        self.assertIn("under way", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
-                                                     {"image": f"sf://snapshot/{self.artifact}"}))
+        self.assertIn("in progress", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
+                                                       {"image": f"sf://snapshot/{self.artifact}"}))
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
         self.here.wait(successor, "created")
         self.assert_only_the_snapshot_is_left(snapshot, for_undo=True)
@@ -71,7 +71,7 @@ class SnapshotsComeFirst(ThreeNodes):
         self.admin.call("PUT", "/auth/namespaces/team/limits", {"disk": 0})
         self.addCleanup(self.admin.call, "PUT", "/auth/namespaces/team/limits", {"disk": None})
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
-        self.assertRegex(snapshot["error_message"], "its limit .*; the disks go to lost-found")
+        self.assertRegex(snapshot["error_message"], "quota exceeded .*; the disks go to lost-found")
         wait_for(lambda: "lost-found, because its last snapshot has failed" in self.here.history(self.name), 60,
                  "the owner has an event", lambda: self.here.history(successor))
         self.assertTrue((self.node.storage / "lost-found" / self.uuid / "disk0.qcow2").exists())
@@ -119,7 +119,7 @@ class NoRoomForBoth(SmallNode):
                  30, "the upload is inspected", self.node.tail)
         self.client.wait(self.client.create("box", disk=[{"size": 1}])["uuid"], "created")
         answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
-        self.assertIn("no room for both", answer.warning)
+        self.assertIn("not enough capacity for both", answer.warning)
         self.client.wait(answer.json["uuid"], "created")
 
 
@@ -160,7 +160,7 @@ class FullDisk(SmallNode):
         domain, room = self.node.domain(uuid), os.statvfs(self.folder)
         self.resize((room.f_blocks - room.f_bfree) * room.f_frsize + (256 << 10))
         wait_for(is_paused, 60, "QEMU pauses the guest")
-        self.node.wait_problem("instance system/writer: it is paused, because the disk of node full-1 is full")
+        self.node.wait_problem("instance system/writer: paused because the disk of node full-1 is full")
 
     def test_promised_room_stays_and_a_stalled_guest_goes_on_unless_its_owner_has_paused_it(self):
         image = cluster().images.offer("/endings/writer", WRITER + disk_images.raw()[len(WRITER):])

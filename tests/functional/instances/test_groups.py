@@ -202,7 +202,7 @@ class Groups(GroupNodes, SfTest):
         for connection in connections:
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
         self.assertEqual([b"HTTP/1"] * 2, [connection.recv(6) for connection in connections])
-        wait_for(lambda: "www-1 does not accept connections on port 80" in str(self.show("www")), 60, "it waits")
+        wait_for(lambda: "www-1 is not accepting connections on port 80" in str(self.show("www")), 60, "it waits")
         group = self.show("www")
         self.assertEqual(("tcp/80", False, 1), (group["ready"], group["complete"], group["members_serving"]))
         self.assertEqual("created", self.client.show(old["www-2"]["uuid"])["state"])
@@ -294,8 +294,8 @@ class Groups(GroupNodes, SfTest):
         member = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
         for status, text, fields in (
                 (400, "image is missing", {"instance": {}}),
-                (400, "ready is neither created, agent nor tcp/PORT", {"ready": "tcp/0", "instance": member}),
-                (400, "placed_on is not for groups", {"instance": {**member, "placed_on": "x"}}),
+                (400, "ready must be created, agent or tcp/PORT", {"ready": "tcp/0", "instance": member}),
+                (400, "placed_on is not supported for groups", {"instance": {**member, "placed_on": "x"}}),
                 (400, "only a group of one", {"keep": 2, "instance": {
                     **member, "network": [{"network_uuid": "herd", "address": "10.14.0.9"}]}}),
                 (400, "name must be", {"name": "a b", "instance": member}),

@@ -139,7 +139,8 @@ class Guests(ThreeNodes):
         node, = (one for one in self.client.call("GET", "/members") if one["name"] == self.other.name)
         self.assertEqual(total - 1024, node["limit"]["memory_mb"])
         free = total - 1024 - (64 + 256)
-        self.assertIn(f"has {free - 256} MB of memory free", self.client.refused(507, "POST", "/instances", {
+        cause = f"has {free - 256} of {total - 1024} MB of memory free"
+        self.assertIn(cause, self.client.refused(507, "POST", "/instances", {
             "name": "large", "cpus": 1, "memory": free - 255, "disk": [{"size": 1}], "placed_on": self.other.name}))
 
     @slow

@@ -74,8 +74,9 @@ class Inline(SfCommands, TestCase):
         self.assertEqual(blobs, self.sql("SELECT COUNT(*) FROM blobs"))
         self.assertEqual([["0"]], self.sql("SELECT COUNT(input) FROM agent_operations"))
         path.write_bytes(bytes(LIMIT + 1))
-        self.assertIn("does not fit the disk quota", self.ask("read", path=str(path))["error_message"])
-        self.assertIn("needs free disk quota", self.fails(REFUSED, "instance", "upload", self.box, path, f"{path}2"))
+        self.assertIn("exceeds the disk quota", self.ask("read", path=str(path))["error_message"])
+        self.assertIn("counts against the disk quota",
+                      self.fails(REFUSED, "instance", "upload", self.box, path, f"{path}2"))
 
     def test_a_file_is_a_blob_if_it_is_large_or_unasked_or_past_the_bound(self) -> None:
         def fetched_blob(action: str, data: bytes) -> bytes:
@@ -98,9 +99,9 @@ class Inline(SfCommands, TestCase):
         for status, action, body, cause in (
                 (413, "write", {**file, "content": encoded(bytes(LIMIT + 1))}, "content is larger than 64 KiB"),
                 (413, "run", {**command, "stdin": encoded(bytes(LIMIT + 1))}, "stdin is larger than 64 KiB"),
-                (400, "write", {**file, "content": "plain text!"}, "content is not base64"),
+                (400, "write", {**file, "content": "plain text!"}, "content is not valid base64"),
                 (400, "write", {**file, "content": "", "mode": 644}, 'write "0644"'),
-                (400, "write", {**file, "content": "", "mode": "bad"}, "mode is neither"),
+                (400, "write", {**file, "content": "", "mode": "bad"}, "mode must be a number"),
                 (400, "write", file, "content"), (400, "run", {**command, "timeout": 0}, "timeout")):
             self.assertIn(cause, self.client.refused(status, "POST", f"{path}/{action}", body))
         self.assertIn("AGENT_DEADLINE of 3600 s", self.ask("run", **command, timeout=3601)["error_message"])
@@ -175,4 +176,4 @@ class Inline(SfCommands, TestCase):
         command.kill()
         wait_for(lambda: command.shell.returncode is not None, 10, "the command has ended")
         self.assertEqual((124, "begun\n"), (done.returncode, done.stdout))
-        self.assertIn("the agent does not respond", done.stderr)
+        self.assertIn("the agent is not responding", done.stderr)

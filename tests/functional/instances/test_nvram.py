@@ -103,6 +103,6 @@ class Nvram(ThreeNodes):
         refused(404, "sf://blob/00000000-0000-4000-8000-000000000000")
         refused(404, f"sf://blob/{blob}", self.nodes[1].client("strangers", "secret"))
         large = self.upload(bytes((8 << 20) + 1), "large")
-        self.assertIn("at most 8388608", refused(400, f"sf://blob/{large}"))
+        self.assertIn("maximum size of UEFI variables is 8388608", refused(400, f"sf://blob/{large}"))
         uuid = self.create("short", self.nodes[0], nvram_template=f"sf://blob/{blob}")
         self.assertIn("shorter than a block", self.here.wait(uuid, "error")["error_message"])

@@ -82,7 +82,7 @@ class Placement(ThreeNodes):
                          {answer.error for answer in answers if answer.status not in (200, 507)})
         for answer in answers:
             if answer.status == 507:
-                self.assertIn("no node has room", answer.error)
+                self.assertIn("no node has capacity", answer.error)
         for name, (used, limit) in self.used().items():
             self.assertEqual(limit, used, name)
         addresses = {answer.json["interfaces"][0]["ipv4"] for answer in answers if answer.status == 200}
@@ -117,7 +117,7 @@ class Placement(ThreeNodes):
         error = self.client.refused(507, "POST", "/instances", {
             "name": "big", "cpus": 8, "memory": 64, "disk": [{"size": 1}]})
         self.assertRegex(error, rf"{gone} is (unreachable|dead)")
-        self.assertIn(f"{self.nodes[0].name} has 7 cpus free", error)
+        self.assertIn(f"{self.nodes[0].name} has 7 of 7 CPUs free", error)
         self.assertIn("not found", self.client.refused(404, "POST", "/instances", {
             "name": "there", "cpus": 1, "memory": 64, "disk": [{"size": 1}], "placed_on": gone}))
 

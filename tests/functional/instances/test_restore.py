@@ -83,7 +83,8 @@ class MarkedBox(SfCommands, ThreeNodes):
         with libvirt_held(self.node):
             self.client.call("POST", path, {"name": name})
             self.limit(disk=2)
-        self.assertIn("its limit", wait_for(lambda: self.client.call("GET", path)[-1]["error_message"], 30, "it fails"))
+        self.assertIn("quota exceeded",
+                      wait_for(lambda: self.client.call("GET", path)[-1]["error_message"], 30, "it fails"))
         self.limit(disk=None)
 
     def rebuild(self, *flags):
@@ -133,7 +134,7 @@ class Returns(MarkedBox):
         box = self.rebuild("--undo")
         self.assertEqual((later, sizes, 64, self.node.name), (self.read(), self.sizes(), box["memory"], box["node"]))
         self.limit(memory=100)
-        self.assertIn("limit for MB of memory", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
+        self.assertIn("memory quota exceeded", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
         self.limit(memory=None)
         self.assertEqual((128, before), (self.rebuild("--undo")["memory"], self.read()))
 
@@ -148,8 +149,8 @@ class Returns(MarkedBox):
         self.assertIn("The guest has run since", question("--snapshot", "before"))
         self.assertRegex(question(), "restore box NAME.* for up to 1 day")
         for status, words, text in ((USAGE, "resize box", "restore INSTANCE NAME"),
-                                    (USAGE, "rebuild box --disk-size 9", "needs a snapshot"),
-                                    (USAGE, "rebuild box --undo --cpus 2", "does not go with --undo"),
+                                    (USAGE, "rebuild box --disk-size 9", "requires a snapshot"),
+                                    (USAGE, "rebuild box --undo --cpus 2", "cannot be used with --undo"),
                                     (USAGE, "rebuild box other --snapshot before", "either an image"),
                                     (NOT_FOUND, "rebuild box --snapshot after", "box has before"),
                                     (NOT_FOUND, "rebuild fox --snapshot before", "instance fox not found"),
@@ -205,7 +206,7 @@ class Returns(MarkedBox):
         self.rebuild("--undo")
         taken = [{"network_uuid": "front", "address": old["ipv4"]}]
         self.client.call("POST", "/instances", {**self.request, "name": "other", "network": taken})
-        self.warns("keeps its present interfaces", "instance", "rebuild", "box", "--undo")
+        self.warns("keeps its current interfaces", "instance", "rebuild", "box", "--undo")
 
     def interrupt_undo(self, step):
         """Returns the marks that the undo was to bring back, and those that it was to replace."""
@@ -226,7 +227,7 @@ class Returns(MarkedBox):
     @slow
     def test_the_undo_of_an_interrupted_undo_can_be_undone(self):
         wanted, present = self.interrupt_undo("build:claim")
-        self.warns("stay for another undo", "instance", "rebuild", "box", "--undo")
+        self.warns("are kept for another undo", "instance", "rebuild", "box", "--undo")
         self.assertEqual(present, self.read())
         self.other.start()
         self.wait_well()
@@ -269,11 +270,11 @@ class Returns(MarkedBox):
         self.client.call("POST", "/instances/box/poweron")
         self.other.kill()
         self.client.wait("box", "error", 120)
-        self.assertIn("name another one", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "before"))
+        self.assertIn("specify another node", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "before"))
         done = self.run_sf("instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
-        self.assertIn("stops the old guest only when it is back", done.stderr)
+        self.assertIn("cannot stop the old guest until it is back", done.stderr)
         self.assertEqual(before, self.read())
-        self.assertIn("does not answer", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
+        self.assertIn("is not responding", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
         self.other.start()
         self.wait_well()
         self.rebuild("--undo")

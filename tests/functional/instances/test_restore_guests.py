@@ -25,7 +25,8 @@ class Machines(SfTest):
         uuid = self.client.create("tpm", memory=128, windows=True, user_data=user_data(test_windows.COUNT_STARTS),
                                   disk=[{"base": self.offer("tiny", guest("tiny")), "bus": "virtio"}])["uuid"]
         first = starts(uuid)
-        self.assertIn("lacks the TPM", self.run_sf("instance", "snapshot", "tpm", "--name", "running").stderr)
+        self.assertIn("does not include the TPM",
+                      self.run_sf("instance", "snapshot", "tpm", "--name", "running").stderr)
         self.assertIn("a new TPM", self.client.request("POST", "/instances/tpm/restore",
                                                        {"snapshot": "running", "dry_run": True}).warning)
         self.sf("instance", "stop", "tpm")
@@ -59,7 +60,7 @@ class Machines(SfTest):
     def test_a_cd_returns_from_its_image_and_is_blank_without_that(self):
         disks = [{"base": self.offer("cd", disk_images.raw(b"a CD")), "type": "cdrom"}, {"size": 1}]
         made = self.client.wait(self.client.create("cd", disk=disks)["uuid"], "created")
-        self.warns("may lack the last writes", "instance", "snapshot", "cd", "--name", "before")
+        self.warns("may be missing recent writes", "instance", "snapshot", "cd", "--name", "before")
         box = self.client.show(self.rebuild("cd", "--snapshot", "before", "--disk-size", "2"))
         self.assertEqual((made["disks"][0], 2), (box["disks"][0], box["disks"][1]["size"]))
         self.bed.sql(self.node.database, f"DELETE FROM blobs WHERE uuid = '{made['disks'][0]['blob_uuid']}'")
@@ -98,7 +99,7 @@ class Flushes(SfTest):
 
         self.execute("(sleep 1; killall -STOP agent; echo FROZEN >/dev/console) &")
         self.client.wait_console("box", "FROZEN", 10)
-        self.warns("may lack the last writes", "instance", "snapshot", "box", "hung")
+        self.warns("may be missing recent writes", "instance", "snapshot", "box", "hung")
         self.assertEqual([True, True, False], [one["flushed"] for one in self.client.call("GET", "/named-snapshots")])
         self.assertRegex(self.sf("instance", "snapshots"), "hung .* not flushed")
 
@@ -118,7 +119,7 @@ class Debian13(DebianTest):
             sf instance create source --disk 4G@{self.debian} --memory 512 --userdata setup""")
         key = next(one.split()[1] for one in self.wait_login("source", boot="complete")["host_keys"]
                    if one.startswith("ssh-ed25519"))
-        self.assertNotIn("may lack", self.shell("""echo precious >note; sf cp note source:
+        self.assertNotIn("may be missing", self.shell("""echo precious >note; sf cp note source:
             sf instance snapshot source good
             sf instance delete source
             sf instance restore source good

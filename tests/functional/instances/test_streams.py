@@ -135,7 +135,7 @@ class Streams(ThreeNodes):
             try:
                 return stream.read(rb"uuid=\S+\n")
             except AssertionError as closed:
-                self.assertIn("not served at this moment", str(closed))
+                self.assertIn("currently unavailable", str(closed))
                 return None
 
     def ticket(self, to, client=None, ref="web1", **fields):
@@ -190,9 +190,9 @@ class Streams(ThreeNodes):
         for node in self.nodes:
             refused = node.client("team", "secret").refused(
                 409, "POST", "/instances/web1/ticket", {"to": "console"})
-            self.assertRegex(refused, r"^team/k from [0-9.]+ uses the console")
+            self.assertRegex(refused, r"^team/k from [0-9.]+ is using the console")
         done = self.sf("instance", "console", "web1")
-        self.assertIn(b"uses the console", done.communicate(b"", timeout=DEADLINE)[1])
+        self.assertIn(b"is using the console", done.communicate(b"", timeout=DEADLINE)[1])
         self.assertEqual(1, done.returncode)
 
         second = self.open("console", take=True)
@@ -218,7 +218,7 @@ class Streams(ThreeNodes):
 
     def test_a_local_port_leads_to_the_instance(self):
         forward = self.sf("instance", "forward", "web1", "8080:80")
-        self.assertEqual(b"127.0.0.1:8080 leads to port 80 of web1 until you end this with Ctrl-C\n",
+        self.assertEqual(b"127.0.0.1:8080 forwards to port 80 of web1; press Ctrl-C to stop\n",
                          forward.stdout.readline())
         for _ in range(3):
             page = self.bed.run(CLIENT, "curl", "-sf", "http://127.0.0.1:8080/index.html")
@@ -309,7 +309,7 @@ class Streams(ThreeNodes):
         self.addCleanup(refused.close)
         code, reason = refused.reason()
         self.assertEqual(1011, code)
-        self.assertIn("switch it off and on again", reason)
+        self.assertIn("power it off and on again", reason)
         client.call("POST", "/instances/older/poweroff")
         client.call("POST", "/instances/older/poweron")
         path = client.call("POST", "/instances/older/ticket", {"to": "screen"})["path"]

@@ -186,7 +186,7 @@ class LabHistory:
         before, began = self.look(), time.time()
         dry_run = self.apply(text, "--dry-run")
         self.check(self.versions(before) == self.versions(self.look()), "a dry run changes nothing")
-        if model.may_lack_room(self.applied, lab) and "limit for cpus" in dry_run.errors:
+        if model.may_lack_room(self.applied, lab) and "CPU quota exceeded" in dry_run.errors:
             obstacle = "the old members take the room"
         addresses = {name: [nic["ipv4"] for nic in one["interfaces"]] for name, one in before.items()}
         if any(f"the address {kept} is in use" in dry_run.errors

@@ -103,7 +103,7 @@ class Machine(RuleBasedStateMachine):
         login = base64.b64encode(f"{namespace}:{key}".encode()).decode()
         for _ in range(ATTEMPTS):
             answer = self.nodes[self.node].client().bare(*line.split(), body, {"Authorization": f"Basic {login}"})
-            if answer.status != 406 or "has just changed" not in answer.text:
+            if answer.status != 406 or not re.search(r"instance \S+ was modified concurrently", answer.text):
                 break
             time.sleep(int(answer.headers["Retry-After"]))
         if body is not None and not isinstance(body, bytes):

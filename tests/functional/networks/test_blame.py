@@ -26,14 +26,14 @@ class Blame(ThreeNodes):
         self.assertIn("no node has IPv6, so guests of dual", str(made.headers))
         wait_for(lambda: "team/dual" in str(self.causes("notices").get("Ipv4Only")), 15, "a notice names it")
         self.assertNotIn("NoIpv6", self.causes())
-        self.assertIn("dual: the network node has no way out", str(self.here.call("GET", "/status")["notices"]))
+        self.assertIn("dual: the network node has no outbound", str(self.here.call("GET", "/status")["notices"]))
         self.assertNotIn("dual", str(stranger.call("GET", "/status")))
 
         other = next(node for node in self.nodes if node.name != self.holder(node)[0])
         for kind, *words in (("address", "2001:db8:6::2/64", "nodad"), ("route", "default", "via", "2001:db8:6::1")):
             self.bed.run(other.host, "ip", "-6", kind, "add", *words, "dev", "eth0")
             self.addCleanup(self.bed.run, other.host, "ip", "-6", kind, "del", *words, "dev", "eth0")
-        other.wait_problem("lacks an IPv6 address or default route on 'eth0'")
+        other.wait_problem("is missing an IPv6 address or default route on 'eth0'")
 
     @slow
     def test_the_node_that_loses_a_tenth_of_its_packets_is_named(self) -> None:

@@ -86,7 +86,7 @@ class Encryption(ThreeNodes):
         wait_for(self.pings, 30, "they reach each other")
         self.assertEqual((True, True), self.line())
         self.check_large_segments()
-        self.assertIn("no frame is sent or accepted in clear", self.encrypt())
+        self.assertIn("no unencrypted traffic is sent or accepted", self.encrypt())
         self.assertEqual((True, False), self.line())
         link = self.bed.run("h1", "ip", "address", "show", self.link)
         self.assertIn(" mtu 1440 ", link)  # WireGuard pads packets up to it, and adds 60 bytes.

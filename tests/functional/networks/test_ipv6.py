@@ -214,8 +214,9 @@ class OneHost(DualStack):
         self.addCleanup(advertise, self.bed, "h1")
         self.enterContext(stand_ins.guest(self.nodes[0], self.client, "six", self.network("lab")))
         self.wait_seen(["refused"] * 20 + [self.bed.address("h1")], self.inside("six"), *[SERVER] * 20, self.infra)
-        wait_for(lambda: "which no node has: 1; system/lab" in self.nodes[0].status()[1], 15, "a notice names it")
-        wait_for(lambda: "lab: the network node has no way out by IPv6" in str(
+        wait_for(lambda: "although no node has it: 1; system/lab" in self.nodes[0].status()[1], 15,
+                 "a notice names it")
+        wait_for(lambda: "lab: the network node has no outbound IPv6" in str(
             self.client.call("GET", "/status?namespace=system")), 30, "its users are told")
         advertise(self.bed, "h1")
         self.wait_way_out("six")

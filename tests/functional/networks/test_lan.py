@@ -289,8 +289,8 @@ class Lan(SfCommands, LanNodes):
                                                                {"network": {"network_uuid": "lan"}}))
         self.client.call("POST", "/instances", instance())
         self.assertIn("no free address", self.client.refused(507, "POST", "/instances", instance("second")))
-        self.assertIn(f"one has {LAN}.200", self.admin.refused(409, "PUT", "/networks/lan",
-                                                               {**REQUEST, "range": f"{LAN}.190-{LAN}.200"}))
+        self.assertIn(f"an instance has the address {LAN}.200",
+                      self.admin.refused(409, "PUT", "/networks/lan", {**REQUEST, "range": f"{LAN}.190-{LAN}.200"}))
         self.admin.call("PUT", "/networks/lan", {**REQUEST, "dns_server": f"{LAN}.201"})
         self.assertEqual(f"{LAN}.202", self.client.call("POST", "/instances", instance("two"))["interfaces"][0]["ipv4"])
 
@@ -312,7 +312,7 @@ class Lan(SfCommands, LanNodes):
                   "--router", f"{LAN}.254", "--namespace", "team")
         self.assertIn("LAN's router", self.fails(REFUSED, *create, "--nat", client=self.admin))
         self.assertIn("--bridge is empty", self.fails(2, "network", "create", "lan", "--bridge", "", client=self.admin))
-        self.warns("lan-3 gets no instances of this network: it has no bridge br0", *create, client=self.admin)
+        self.warns("lan-3 cannot run instances on this network: it has no bridge br0", *create, client=self.admin)
         made = self.client.call("GET", "/networks/lan")
         expected = {**REQUEST, "router": f"{LAN}.254", "dns_server": ROUTER, "provide_dhcp": False,
                     "provide_nat": False, "floating_gateway": None}

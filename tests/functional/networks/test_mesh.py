@@ -213,6 +213,7 @@ class Mesh(ThreeNodes):
         self.addCleanup(self.bed.run, node.host, "ip", "link", "del", "br-vxlan-00002a")
         self.change_vni(self.create(self.nodes[0], "blue"), 42)
         wait_for(lambda: 42 in self.flooded(self.nodes[0]), 15, "the others are in it", self.nodes[0].tail)
-        wait_for(lambda: "br-vxlan-00002a exists that Shaken Fist did not create" in node.tail(), 15, "it is named")
+        wait_for(lambda: "br-vxlan-00002a exists but was not created by Shaken Fist" in node.tail(), 15,
+                 "it is named")
         # If the node serves the networks, its services remove their own links later.
         wait_for(lambda: not self.links(node), 15, "it has no link of the network", lambda: self.links(node))

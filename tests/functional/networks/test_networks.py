@@ -97,7 +97,7 @@ class Networks(NetworkTest):
     def test_netblocks_that_cannot_work_are_400_with_the_reason(self):
         for netblock, reason in ((str(FLOATING), "floating network"), ("127.0.0.0/24", "loopback"),
                                  ("169.254.0.0/16", "link-local"), ("224.0.0.0/24", "multicast"),
-                                 ("0.0.0.0/8", "this host"), ("240.0.0.0/8", "reserved")):
+                                 ("0.0.0.0/8", "this host"), ("240.0.0.0/8", "(reserved)")):
             self.assertIn(reason, self.client.refused(400, "POST", "/networks",
                                                       {"name": "bad", "netblock": netblock}))
 

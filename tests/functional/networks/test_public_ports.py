@@ -203,8 +203,9 @@ class PublicPorts(ThreeNodes):
         self.test_a_port_is_private_until_it_is_made_public_and_can_be_closed()
 
     def test_a_port_must_be_offered_granted_and_free(self):
-        for status, port, cause in ((409, NOT_OFFERED, "offer 21080-21099"), (403, NOT_GRANTED, "has 21080-21081"),
-                                    (409, PUBLIC, "public already")):
+        for status, port, cause in ((409, NOT_OFFERED, "offer: 21080-21099"),
+                                    (403, NOT_GRANTED, "granted ports: 21080-21081"),
+                                    (409, PUBLIC, f"public port {PUBLIC} is already in use")):
             answer = self.here.request("POST", "/instances/far/public-ports", {"port": port})
             self.assertEqual(status, answer.status)
             self.assertIn(cause, answer.json["error"])
@@ -223,7 +224,7 @@ class PublicPorts(ThreeNodes):
 
     def test_a_program_of_a_node_keeps_its_port(self):
         with stand_ins.running(self.bed, self.hosts[0], "python3", "-c", SERVER, "node", str(PUBLIC)):
-            self.nodes[1].wait_problem(f"{self.nodes[0].name}: a program .* the public port {PUBLIC}")
+            self.nodes[1].wait_problem(f"{self.nodes[0].name}: another program .* public port {PUBLIC}")
             self.assertEqual([f"{name} {self.infra}" for name in ("node", "web", "web")], self.ask(self.addresses))
 
     def test_it_outlives_the_daemon_and_the_node_that_serves_the_networks(self):
@@ -250,11 +251,12 @@ class PublicPorts(ThreeNodes):
         first, second, third = self.nodes
         between = f"ip saddr {self.addresses[0]} udp dport 4789"
         with self.filtered(second.host, f"{between} drop"):
-            third.wait_problem(f"{first.name}: no frame comes back from {second.name}; .* 4789/udp", 20)
+            third.wait_problem(f"{first.name}: no reply to mesh probes from {second.name}; .* 4789/udp", 20)
             self.assertEqual((1, 0), (first.figure("mesh_failing_peers"), third.figure("mesh_failing_peers")))
         self.wait_mesh_is_well()
         with self.filtered(second.host, f"{between} ip length 1500 drop"):
-            third.wait_problem(f"{first.name}: only small frames come back from {second.name}; .* eth0 .1500", 20)
+            third.wait_problem(
+                f"{first.name}: only small mesh probes get a reply from {second.name}; .* eth0 .1500", 20)
         self.wait_mesh_is_well()
 
     def test_a_later_firewall_that_needs_tracking_does_not_stop_the_mesh(self):

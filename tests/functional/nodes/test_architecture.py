@@ -8,7 +8,7 @@ import tempfile
 from support.cluster import cluster
 from support.three_nodes import ThreeNodes
 
-MIXED = "the cluster runs {} guests, and this node would run {} guests"
+MIXED = "the cluster runs {} guests, but this node would run {} guests"
 AMD64 = {"GUEST_ARCHITECTURE": "amd64"}
 
 
@@ -74,7 +74,7 @@ class Arm64Cluster(ThreeNodes):
         self.assertEqual(0, self.node.tool("backup", backup).returncode)
         spare = self.kind(self.bed, "h2", name="arch-spare", storage="/srv/arch-spare", **self.options)
         done = spare.tool("restore", "--replace", backup, options=AMD64)
-        self.assertIn("the backup is of a cluster with arm64 guests", done.stderr)
+        self.assertIn("the backup is from a cluster with arm64 guests", done.stderr)
         self.assertEqual([], self.bed.sql(spare.database, "SHOW TABLES"))
         done = spare.tool("restore", "--replace", backup)
         self.assertEqual(0, done.returncode, done.stderr)

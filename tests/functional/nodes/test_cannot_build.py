@@ -160,7 +160,7 @@ class LostCalls(ThreeNodes):
         with self.relay.holding(LIST):
             uuid = self.here.create("waiting")["uuid"]
             cause, = wait_for(lambda: causes(self.here, "CannotBuild"), 40, "the owner sees it", self.node.tail)
-            self.assertEqual(f"waiting: node {self.node.name} cannot work on it now", cause)
+            self.assertEqual(f"waiting: node {self.node.name} cannot build or delete it right now", cause)
             self.node.wait_problem("cannot build instances; libvirt")
         self.here.wait(uuid, "created")
         wait_for(lambda: not causes(self.admin, "CannotBuild"), 10, "the node returns", self.node.tail)
@@ -173,10 +173,11 @@ class LostCalls(ThreeNodes):
             self.here.call("DELETE", f"/instances/{uuid}")
             cause, = wait_for(lambda: causes(self.here, "NoProgress"), 90, "the owner sees it", self.node.tail)
             self.assertRegex(cause,
-                             f"instance late: no progress on node {self.node.name}: libvirt: .* not been answered")
+                             f"instance late: no progress on node {self.node.name}: libvirt: "
+                             ".* still waiting for .* earlier request")
             self.assertIn("no progress", self.here.history(uuid))
             self.assertIn("systemctl restart libvirtd", self.node.status()[1])
-            self.node.wait_problem("cannot build instances; .*the self-test")
+            self.node.wait_problem(r"cannot build instances; .*\(self-test\)")
             self.assertEqual([], causes(self.node.client("strangers", "secret"), "NoProgress"))
         self.assertIsNone(self.here.wait(uuid, "deleted")["error_message"])
         self.assertEqual([], self.node.leftovers(uuid))

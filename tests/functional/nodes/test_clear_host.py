@@ -40,7 +40,7 @@ class ClearHost(unittest.TestCase):
     def test_the_host_is_as_it_was(self):
         self.wait_no_gateways()
         before = self.host()
-        self.assertIn("has nothing of the node parting", self.clear().stdout)  # it is no node yet
+        self.assertIn("Nothing of node parting is left on this host", self.clear().stdout)  # it is no node yet
         self.node.bootstrap()
         self.node.start()
         self.addCleanup(lambda: self.node.running() and self.node.stop())
@@ -52,7 +52,7 @@ class ClearHost(unittest.TestCase):
         wait_for(lambda: network["uuid"] in self.node.services()["networks"], 60, "it is served",
                  self.node.tail)
 
-        self.assertRegex(self.clear().stderr, "another sf-node uses")
+        self.assertRegex(self.clear().stderr, "another sf-node is using")
         self.node.stop()
         kept = self.clear()
         self.assertNotEqual(0, kept.returncode)

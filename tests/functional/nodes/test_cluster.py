@@ -112,7 +112,7 @@ class Trio(ThreeNodes):
         evidence = wait_for(lambda: len(said := self.members(others[0])[victim.name]["evidence"]) >= 2 and said, 2,
                             "it has the word of both witnesses", others[0].tail)
         self.assertEqual({"silent"}, {one["found"] for one in evidence})
-        others[0].wait_problem(f"{victim.name}: it is silent")
+        others[0].wait_problem(f"{victim.name}: not responding")
         self.wait_state("dead", victim, others, 10)
         self.bed.hosts("heal")
         self.wait_well()
@@ -126,7 +126,7 @@ class Trio(ThreeNodes):
         self.assertEqual(0, victim.stop())
         self.wait_state("left", victim, others, 2)
         self.assertEqual("stopped", self.rows(others[1])[victim.name]["state"])
-        others[0].wait_problem(f"{victim.name}: it is stopped")
+        others[0].wait_problem(f"{victim.name}: stopped")
         # When it is back, it says at once what it has, and not with its first heartbeat.
         victim.start()
         with within(8):
@@ -164,7 +164,7 @@ class Trio(ThreeNodes):
         before = ring()
         done = self.nodes[0].tool("rotate-cluster-key")
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertIn("The cluster has a new key.", done.stdout)
+        self.assertIn("Rotated the cluster key.", done.stdout)
         after = ring()
         self.assertEqual(64, len(after))
         self.assertNotIn(after, before)

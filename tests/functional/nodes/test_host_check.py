@@ -87,7 +87,7 @@ class HostCheck(unittest.TestCase):
         self.assertEqual("FAILED", verdict)
         self.assertIn("SQL_URL is not set", text)
         self.assertIn("/etc/shakenfist/node.conf", advice)
-        self.assertIn("waits for an address", self.check("mesh NIC")[2])
+        self.assertIn("will wait for an address", self.check("mesh NIC")[2])
         self.assertEqual("ok", self.check("Docker")[0])
 
     def test_guests_ask_the_server_behind_the_local_one(self):
@@ -97,7 +97,7 @@ class HostCheck(unittest.TestCase):
         self.assertEqual("note", verdict)
         self.assertIn("DNS_SERVER", advice)
         self.on_host("mkdir -p /run/systemd/resolve; echo nameserver 192.0.2.53 > /run/systemd/resolve/resolv.conf")
-        self.assertEqual(("ok", "guests ask 192.0.2.53", None), self.check("DNS"))
+        self.assertEqual(("ok", "guests use 192.0.2.53", None), self.check("DNS"))
 
     def test_firewalld_is_named_with_its_own_command(self):
         self.give_address()
@@ -105,7 +105,7 @@ class HostCheck(unittest.TestCase):
         self.inside(f"nft -f - <<'END'\n{FIREWALLD}\nEND")
         verdict, text, advice = self.check("ports")
         self.assertEqual("note", verdict)
-        self.assertRegex(text, "^inet firewalld filter_INPUT closes 13002/tcp, 13002/udp, 13003/udp, 4789/udp, .* reject")
+        self.assertRegex(text, "^inet firewalld filter_INPUT blocks 13002/tcp, 13002/udp, 13003/udp, 4789/udp, .* reject")
         self.assertIn("firewall-cmd --permanent --add-port=13002/tcp --add-port=13002/udp", advice)
         self.assertIn("firewall-cmd", self.check("egress")[2])
 
@@ -121,7 +121,7 @@ class HostCheck(unittest.TestCase):
                 self.inside(rules)
                 verdict, text, advice = self.check("ports")
                 self.assertEqual("note", verdict)
-                self.assertTrue(text.startswith(f"{named} closes 13000/tcp"), text)
+                self.assertTrue(text.startswith(f"{named} blocks 13000/tcp"), text)
                 self.inside(advice)
                 self.assertEqual(("ok", "open to other nodes", None), self.check("ports"))
 

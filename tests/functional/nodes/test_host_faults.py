@@ -54,7 +54,7 @@ class HostFaults(ThreeNodes):
         wait_for(lambda: self.client.show(self.uuid)["error_message"], 20, "it says why it is off")
         view = self.client.show(self.uuid)
         self.assertEqual(("created", "off"), (view["state"], view["power_state"]))
-        self.node.wait_problem("cannot start it, and keeps trying")
+        self.node.wait_problem("cannot start it and keeps retrying")
         self.away.rename(self.node.folder(self.uuid))
         self.wait_running()
 
@@ -122,11 +122,11 @@ class StalledJobs(ThreeNodes):
             resource.prlimit(exhausted.pid, resource.RLIMIT_NOFILE, (8, limits[1]))
             faults.callback(resource.prlimit, exhausted.pid, resource.RLIMIT_NOFILE, limits)
 
-            frozen.wait_problem(f"{frozen.name}: it neither makes .*last error: .*libvirt", 120)
-            frozen.wait_problem(f"{frozen.name}.*: it cannot serve the networks")
+            frozen.wait_problem(f"{frozen.name}: not creating .*last error: .*libvirt", 120)
+            frozen.wait_problem(f"{frozen.name}.*: cannot run the network services")
             frozen.wait_problem(f"{unwritable.name}: .*test write.*last error: .*not permitted")
             # It can accept a request whenever one of its first descriptors is free.
-            frozen.wait_problem(f"{exhausted.name}: its (API does not answer|daemon is at its limit of 8 open files)")
+            frozen.wait_problem(f"{exhausted.name}: (API not responding|sf-node has reached its limit of 8 open files)")
             wait_for(lambda: unwritable.figure('condition{name="DiskUnwritable"}') == 1, 5, "the alert agrees")
             public = unwritable.client().bare("GET", "/healthz", headers={"Authorization": "Node wrong"}).text
             self.assertIn("DiskUnwritable", public)

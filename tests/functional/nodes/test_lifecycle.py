@@ -95,7 +95,7 @@ class StopAndStart(NodeTest):
     def test_a_second_daemon_on_the_same_storage_touches_nothing_of_the_first(self):
         done = self.node.tool("run", options={"API_PORT": "13999"})
         self.assertNotEqual(0, done.returncode)
-        self.assertIn("another sf-node uses /srv/shakenfist", done.stderr)
+        self.assertIn("another sf-node is using /srv/shakenfist", done.stderr)
         self.assertTrue(self.node.running())
 
     def test_libvirtd_may_be_restarted(self):
@@ -114,12 +114,13 @@ class StopAndStart(NodeTest):
         self.bed.hosts("freeze", "h2", "libvirtd")
         self.addCleanup(lambda: frozen() and self.bed.hosts("thaw", "h2", "libvirtd"))
         frozen = lambda: "frozen" in self.bed.hosts("show", "h2").stdout
-        for most, cause in ((19, "answer"), (2, "not been answered yet")):  # Only the first call waits for libvirtd.
+        # Only the first call waits for libvirtd.
+        for most, cause in ((19, "answer|still waiting for"), (2, "still waiting for .*earlier request")):
             with within(most):
                 error = self.client.refused(503, "POST", f"/instances/{uuid}/poweroff")
             self.assertIn("libvirt", error)
-            self.assertIn(cause, error)
-            self.assertIn("instance stuck may still be switched off", error)
+            self.assertRegex(error, cause)
+            self.assertIn("instance stuck may still power off", error)
         self.assertEqual("created", self.client.show(uuid)["state"])
         network = self.client.call("POST", "/networks", {
             "name": "meanwhile", "netblock": "10.0.1.0/24", "provide_nat": False})
@@ -127,7 +128,7 @@ class StopAndStart(NodeTest):
         wait_for(lambda: link in self.bed.run("h2", "ip", "-br", "link"), 15, "it has its mesh",
                  self.node.tail)
         self.client.call("DELETE", f"/networks/{network['uuid']}")
-        self.node.wait_problem("neither makes nor removes instances")
+        self.node.wait_problem("not creating or deleting instances")
         self.bed.hosts("thaw", "h2", "libvirtd")
         self.wait_power(uuid, "off")  # the refused call is done after all
         self.client.delete(uuid)
@@ -222,7 +223,7 @@ class Subcommands(NodeTest):
         for part in ("libvirt", "KVM", "Docker", "MySQL", "clock", "mesh NIC", "disk", "kernel",
                      "templates"):
             self.assertRegex(done.stdout, rf"(?m)^{part} +(ok|note) ")
-        self.assertRegex(done.stdout, r"Docker +ok +answers")
+        self.assertRegex(done.stdout, r"Docker +ok +responding")
         self.assertIn("This host can run sf-node.", done.stdout)
 
         url = self.node.options["SQL_URL"].replace(self.bed.settings["BED_INFRA"],
@@ -328,7 +329,7 @@ class FirstKey(NodeTest):
         printed = node.tool("bootstrap-system-key")
         named = node.tool("bootstrap-system-key", "--key-name", "ci", "--key-file", "/srv/first.key")
         self.assertEqual((0, 0), (printed.returncode, named.returncode), (printed, named))
-        self.assertEqual("The namespace system has the key ci now.\n", named.stdout)
+        self.assertEqual("Added key ci to namespace system.\n", named.stdout)
         node.start()
         self.addCleanup(node.kill)
         for key in (printed.stdout.strip(), "from a file"):

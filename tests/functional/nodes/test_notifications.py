@@ -76,7 +76,8 @@ class Notifications(ThreeNodes):
         self.assertEqual((f"Shaken Fist <{USER}>", "ops@example.org, oncall@example.org"), (mail["From"], mail["To"]))
         self.assertIn(mail.get_content().replace("\r", ""), self.servers.posts)
         self.assertIn("refused the login", self.notify("--smtp", self.servers.smtps, "--test", typed="no", status=1))
-        self.assertIn("no STARTTLS", self.notify("--smtp", self.servers.without_tls, "--test", typed="no", status=1))
+        self.assertIn("does not offer STARTTLS",
+                      self.notify("--smtp", self.servers.without_tls, "--test", typed="no", status=1))
         self.assertIn("550", self.notify("--mail", "ops@example.org,gone@example.org", "--test", status=1))
         self.notify("--test")  # The settings that failed were not saved.
         self.notify("--smtp", self.servers.starttls, "--test", typed=PASSWORD)

@@ -38,4 +38,4 @@ class OwnStart(NodeTest):
         self.bed.run("h2", "sh", "-ec", "mkdir /srv/ram; mount -t ramfs ram /srv/ram")
         self.addCleanup(self.bed.run, "h2", "sh", "-ec", "umount /srv/ram; rmdir /srv/ram")
         self.assertRegex(self.node.tool("check", options={"STORAGE_PATH": "/srv/ram/sf"}).stdout,
-                         "disk +FAILED .* refuses O_DIRECT")
+                         "disk +FAILED .* does not support O_DIRECT")

@@ -31,7 +31,7 @@ class SelfTest(ThreeNodes):
     def check_steps_back(self, fault: contextlib.AbstractContextManager, cause: str) -> None:
         with fault:
             self.client.wait(self.client.create("first", placed_on=self.sick.name)["uuid"], "error")
-            self.healthy.wait_problem(f"{self.sick.name}: it cannot build instances; .*the self-test .*{cause}", 10)
+            self.healthy.wait_problem(f"{self.sick.name}: cannot build instances; .*the self-test .*{cause}", 10)
             wait_for(self.ranks_last, 5, "new instances go elsewhere", self.sick.tail)
             self.assertRegex(self.sick.tool("check").stdout, f"self-test +FAILED .*{cause}")
         wait_for(lambda: not self.ranks_last(), 10, "the node returns", self.sick.tail)

@@ -179,7 +179,7 @@ class Consoles(InBrowser, NodeTest):
         browser = self.browser
         self.open_stream()
         self.view("instances", self.guest, "console")
-        browser.wait(f"{STATE}.includes('uses the console')")
+        browser.wait(f"{STATE}.includes('is using the console')")
         self.assertNotIn("--take", browser.text())
         self.look("console-in-use", "light", 1280)
         browser.screen(360, scheme="dark")
@@ -201,9 +201,9 @@ class Consoles(InBrowser, NodeTest):
         self.view("instances", uuid, "console")
         browser.wait(CONNECTED)
         self.client.call("POST", f"/instances/{uuid}/poweroff")
-        browser.wait(f"{STATE}.includes('The instance has closed the connection')")
+        browser.wait(f"{STATE}.includes('The instance closed the connection')")
         browser.click("Reconnect")
-        browser.wait(f"{STATE}.includes('instance short is off')")
+        browser.wait(f"{STATE}.includes('instance short is powered off')")
         self.client.call("POST", f"/instances/{uuid}/poweron")
         self.wait_power(uuid, "on")
         browser.click("Reconnect")
@@ -253,7 +253,7 @@ class Consoles(InBrowser, NodeTest):
             ? new Response('{{"path": "{path}", "expires_in": 30}}') : fetched(url, options));
         }})()""")
         self.view("instances", self.guest, "screen")
-        browser.wait(f"{STATE}.includes('The node has refused the connection')")
+        browser.wait(f"{STATE}.includes('The node refused the connection')")
 
     # ---- what it uses and serves -----------------------------------------------------------------
 

@@ -87,7 +87,7 @@ class Forms(InBrowser, NodeTest):
             self.browser.wait_texts("tbody th", found)
         self.view("namespaces", self.client.namespace)
         self.browser.pick("Delete")
-        self.browser.wait_text(f"These snapshots are deleted: {self.client.namespace}/box/last")
+        self.browser.wait_text(f"These snapshots will be deleted: {self.client.namespace}/box/last")
 
     def test_a_refresh_leaves_the_answer_of_a_copy_button(self) -> None:
         self.log_in("system", SYSTEM_KEY)
@@ -199,7 +199,7 @@ class Forms(InBrowser, NodeTest):
         self.addCleanup(client.delete, box["uuid"])
         browser.pick("Rebuild")
         browser.wait_text("To keep the data, take a snapshot")
-        self.assertIn("no room for both", " ".join(browser.texts("dialog .problem")))
+        self.assertIn("not enough capacity for both", " ".join(browser.texts("dialog .problem")))
         self.look_on_both("rebuild")
         self.assertEqual("created", client.show(box["uuid"])["state"])
 
@@ -217,7 +217,7 @@ class Forms(InBrowser, NodeTest):
                                 ("url", self.offer("slow.qcow2", held))):
                 browser.fill(name, value)
             browser.click("Create")
-            browser.wait_text("This group does not fit")
+            browser.wait_text("Not enough quota or capacity for all members")
         self.look_on_both("group-form")
         self.assertEqual([], self.client.call("GET", "/groups"))
         browser.fill("keep", "0")
@@ -226,11 +226,11 @@ class Forms(InBrowser, NodeTest):
         browser.click("Scale")
         browser.fill("keep", "3")
         browser.click("Save")
-        browser.wait_text("This group does not fit")
+        browser.wait_text("Not enough quota or capacity for all members")
         browser.click("Cancel")
         browser.pick("Change the health check")
         browser.choose("ready", "its agent")
         browser.click("Save")
-        browser.wait_text("The health check is saved")
+        browser.wait_text("Updated the health check of web")
         group = self.client.call("GET", "/groups/web")
         self.assertEqual((0, "agent"), (group["keep"], group["ready"]))

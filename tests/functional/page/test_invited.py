@@ -81,7 +81,7 @@ class Invited(InBrowser, SfTest):
     def test_without_https_the_command_for_sf_pins_nothing_and_the_page_warns(self):
         self.follow(self.invite(self.client, "--link"))
         self.browser.click("Get sf")
-        self.browser.wait_text("This address has no HTTPS")
+        self.browser.wait_text("This address does not use HTTPS")
         self.assertEqual([f"curl -f -o sf {self.node.url}/client/sf && chmod +x sf",
                           f"./sf login {self.node.url} --namespace {self.client.namespace}"],
                          self.browser.texts(".view > section code"))
@@ -98,7 +98,7 @@ class Invited(InBrowser, SfTest):
                  ("instances", instance, "snapshots"): "a copy of all", ("instances", instance, "files"): "No access",
                  ("instances", instance, "metadata"): "Value", ("groups",): "herd", ("groups", group): "Members",
                  ("networks",): "lan", ("networks", network): "DNS records", ("images",): "empty.qcow2",
-                 ("namespaces",): "no limits", ("namespaces", student.namespace): "Rights"}
+                 ("namespaces",): "No limits are set", ("namespaces", student.namespace): "Rights"}
         for path, text in views.items():
             with self.subTest(path):
                 self.view(*path)
@@ -141,12 +141,12 @@ class Invited(InBrowser, SfTest):
         self.log_in("system", SYSTEM_KEY)
         browser.click("Images")
         browser.pick("Share with everybody", row="lesson")
-        browser.wait_text("lesson is shared with everybody")
+        browser.wait_text("Shared lesson with everybody")
         browser.click("Namespaces")
         browser.click("Invite people")
         browser.fill("people", "Ann, System")
         browser.click("Invite")
-        browser.wait_text("The namespace system exists already")
+        browser.wait_text("The namespace system already exists")
         browser.fill("people",
                      f'Name\tEmail\n1. Zoë Smith {mark}\n\n"Day, Bob" <Bob.{mark}@example.com>; {cy}@example.com\n')
         browser.fill("cpus", "1")
@@ -161,7 +161,7 @@ class Invited(InBrowser, SfTest):
 
         self.follow(links[0])
         browser.click("Create instance")
-        browser.wait_text("Left of the quota: 1 CPU, 128 MiB of memory, 30 GB of disk")
+        browser.wait_text("Remaining quota: 1 CPU, 128 MiB of memory, 30 GB of disk")
         browser.type("mine")
         browser.click("Create")
         browser.wait_texts(".title .badge", ["Running"])
@@ -170,7 +170,7 @@ class Invited(InBrowser, SfTest):
         self.assertEqual(("lesson", 128, True, 1), (first["disk_spec"][0]["base"], first["memory"],
                                                     first["has_password"], len(first["interfaces"])))
         browser.reload()
-        browser.wait_text("Its password was shown once")
+        browser.wait_text("The password was shown only once")
         self.assertNotRegex(browser.text().replace(first["uuid"], ""), PASSWORD)
         browser.click("Status")
         browser.wait("document.querySelectorAll('.share.full').length === 2")
@@ -267,7 +267,7 @@ class Invited(InBrowser, SfTest):
         self.look("shell-fitted", "light", 1440)
         home = self.enterContext(tempfile.TemporaryDirectory())
         status, shown = self.typed("ssh", "box", "id", keys="y\n", client=student, HOME=home)
-        self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*Its agent can add yours.*uid=1000")
+        self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*sf can add your key through the agent.*uid=1000")
         self.assertEqual("ready", student.show("box")["agent_state"])
 
         browser.press_keys("exit\n")

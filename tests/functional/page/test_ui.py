@@ -38,14 +38,14 @@ class Dashboard(InBrowser, NodeTest):
         browser.fill("namespace", self.client.namespace)
         browser.fill("key", "wrong")
         browser.click("Log in")
-        browser.wait_text("No such namespace, or the key is wrong")
+        browser.wait_text("Unknown namespace or wrong key")
         browser.fill("key", "secret")
         browser.click("Log in")
         browser.wait_text("No instances yet")
         browser.click("Status")
         browser.wait("!!document.querySelector('.view time')")  # the latest events
         browser.wait("!!document.querySelector('.well, .problem')")
-        self.assertNotIn("Networks served by", browser.text())  # only administrators see it
+        self.assertNotIn("Network node", browser.text())  # only administrators see it
         kept = browser.js("JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie])")
         self.assertNotIn("secret", kept)
         self.assertIn("token", kept)
@@ -68,7 +68,7 @@ class Dashboard(InBrowser, NodeTest):
         }""")
         self.view("instances", box)
         self.browser.wait_text("Node h1 is overloaded")
-        self.assertNotIn("An image without cloud-init", self.browser.text())
+        self.assertNotIn("Images without cloud-init", self.browser.text())
         self.browser.click("Status")
         self.browser.wait_text("Notice: h0, h1: it is overloaded")
         self.browser.wait_text("All else is well")
@@ -140,7 +140,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("TINY BOOTED", BOOT)
         browser.wait_text("TINY USERDATA hello from ä user")
         instance = self.client.show("web1")
-        for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "Its image has no cloud-init"):
+        for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "The image has no cloud-init"):
             browser.wait_text(text)
         self.assertNotIn("Getting the image", browser.text())
         browser.click("Events", ".tabs a")
@@ -166,7 +166,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Publish")
         browser.wait_text(f"{gateway}:443")
         browser.click("Close port 443")
-        browser.wait_text("Port 443 is closed")
+        browser.wait_text("Closed port 443")
         browser.click("Publish a port")
         browser.fill("port", "443")
         browser.click("Public: each node forwards it from its own address", "dialog label")
@@ -215,12 +215,12 @@ class Dashboard(InBrowser, NodeTest):
         browser.give("file", GUESTS / "tiny.qcow2")
         self.assertEqual("tiny", browser.js("document.querySelector('[name=name]').value"))
         browser.click("Upload")
-        browser.wait_text("tiny is uploaded")
+        browser.wait_text("Uploaded tiny")
         browser.click("tiny")
         browser.click("Give it a name: version 1")
         browser.fill("label", "debian")
         browser.click("Save")
-        browser.wait_text("The image debian is ready")
+        browser.wait_text("Saved image debian")
 
         browser.click("Instances")
         browser.click("Create instance")
@@ -234,7 +234,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Add a floating address, which is reached from outside", "dialog label")
         browser.choose("network", "none")
         browser.click("Create")
-        browser.wait_text("An address needs a network")
+        browser.wait_text("Select a network to assign an address")
         browser.choose("network", "front")
         browser.click("Create")
         browser.wait_texts(".title .badge", ["Running"])
@@ -255,10 +255,10 @@ class Dashboard(InBrowser, NodeTest):
         browser.fill("key", "tags")
         browser.fill("value", "web")
         browser.click("Save")
-        browser.wait_text("The value of tags is JSON")
+        browser.wait_text("The value of tags must be JSON")
         browser.fill("value", '["web"]')
         browser.click("Save")
-        browser.wait_text("The metadata is saved")
+        browser.wait_text("Saved the metadata")
         self.assertEqual({"tags": ["web"]}, self.client.show("web1")["metadata"])
         browser.click("Snapshots", ".tabs a")
         browser.click("Take a snapshot")
@@ -281,7 +281,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.fill("name", "large")
         browser.fill("netblock", "0.0.0.0/4")
         browser.click("Create")
-        browser.wait_text("is not of a size from /8 to /29")
+        browser.wait_text("must have a prefix length from /8 to /29")
         browser.fill("netblock", "10.0.0.0/24")
         browser.click("Create")
         browser.wait("!!document.querySelector('tbody th a')")
@@ -302,9 +302,9 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("the router")
         browser.pick("Delete")
         browser.click("Delete", "dialog button")
-        browser.wait_text("Network front waits for web1")
+        browser.wait_text("Network front will be deleted after web1")
         browser.click("Keep this network")
-        browser.wait_text("Network front is kept")
+        browser.wait_text("Cancelled the deletion of network front")
         self.assertEqual("created", self.client.call("GET", f"/networks/{network}")["state"])
 
     def test_an_unfinished_upload_is_listed_and_deleted(self):
@@ -315,7 +315,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text(upload)
         browser.click(f"Delete upload {upload}")
         browser.click("Delete", "dialog button")
-        browser.wait_text("The upload is deleted")
+        browser.wait_text(f"Deleted upload {upload}")
         self.assertEqual([], self.client.call("GET", "/upload"))
 
     def test_dns_records_of_a_network(self):
@@ -333,7 +333,7 @@ class Dashboard(InBrowser, NodeTest):
                          self.client.call("GET", f"/networks/{network}/dns"))
         browser.click("Delete the DNS record db.internal")
         browser.click("Delete", "dialog button")
-        browser.wait_text("The DNS record db.internal is deleted")
+        browser.wait_text("Deleted DNS record db.internal")
 
     def test_an_artifact_is_fetched_and_events_are_chosen_by_kind(self):
         browser = self.browser
@@ -350,7 +350,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("SHA-256")
         browser.wait("!!document.querySelector('.events tbody tr')")
         browser.choose("type", "cleanup")
-        browser.wait_text("Nothing has happened of this kind.")
+        browser.wait_text("No matching events.")
 
     def test_a_namespace_and_its_keys(self):
         browser = self.browser
@@ -366,7 +366,7 @@ class Dashboard(InBrowser, NodeTest):
             browser.fill(field, value)
         browser.click("Add")
         browser.click("Delete the key first")
-        browser.wait_text("It is the last key")
+        browser.wait_text("This is the last key")
         browser.click("Cancel")
         browser.click("Add key")
         browser.fill("key_name", "second")
@@ -382,7 +382,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("0 of 16")
         browser.click("Delete the key first")
         browser.click("Delete", "dialog button")
-        browser.wait_text("Key first is deleted")
+        browser.wait_text("Deleted key first")
         self.assertEqual(["second"], self.admin.call("GET", f"/auth/namespaces/{name}/keys"))
         browser.pick("Delete")
         browser.wait_text(f"Delete namespace {name}?")
@@ -586,7 +586,7 @@ class Outages(InBrowser, ThreeNodes):
     def test_a_banner_says_who_is_away_and_how_old_the_picture_is(self):
         browser = self.browser
         self.log_in("system", SYSTEM_KEY)
-        browser.wait_text("Networks served by")
+        browser.wait_text("Network node")
         self.wait_row(self.nodes[0], "Up")
         self.addCleanup(self.bed.hosts, "db", "start")
         self.bed.hosts("db", "stop")
@@ -596,6 +596,6 @@ class Outages(InBrowser, ThreeNodes):
         self.bed.hosts("db", "start")
         browser.wait("document.getElementById('banner').textContent === ''")
         self.nodes[0].stop()
-        browser.wait_text("This node does not respond. Trying again.")
+        browser.wait_text("This node is not responding. Retrying.")
         self.nodes[0].start()
         browser.wait("document.getElementById('banner').textContent === ''")

@@ -61,7 +61,7 @@ class ReleasedPrograms(ThreeNodes):
         self.assertIn("front", self.succeed(SF, "export"))
         status, said = self.run_sf(SF, "apply", "-", lab=lab)
         if is_early:
-            self.assertEqual((1, True), (status, "has an older release" in said), said)
+            self.assertEqual((1, True), (status, "runs an older release" in said), said)
         else:
             self.assertEqual((0, "nothing to change\n"), (status, said))
 

@@ -224,7 +224,7 @@ class Upgrade(TwoReleases):
         last.program = NOW
         last.start(wait=False)
         self.assertEqual(1, last.ended())
-        self.assertIn(f"schema is version {before + 2}, and this sf-node knows version {before}",
+        self.assertIn(f"schema version {before + 2} is too new: this sf-node supports version {before}",
                       last.tail())
         self.assertIn("upgrade this sf-node", last.tail())
         last.program = NEXT

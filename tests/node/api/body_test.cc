@@ -60,7 +60,7 @@ TEST_CASE("ReadField: the error for a wrong type names the field") {
   CHECK(ReadField<std::int64_t>(body, "big", {}, in).error().message ==
         "disk[0].big is not a whole number");
   CHECK(ReadField<bool>(body, "flag", {}, in).error().message ==
-        "disk[0].flag is neither true nor false");
+        "disk[0].flag must be true or false");
   CHECK(ReadField<std::string>(body, "absent", {.required = true}, in).error().message ==
         "disk[0].absent is missing");
 }
@@ -72,7 +72,7 @@ TEST_CASE("ReadField: numbers and flags may be text, as some clients send them")
   CHECK(ReadField<bool>(body, "yes").value());
   CHECK(ReadField<std::optional<bool>>(body, "no").value() == false);
   CHECK(ReadField<std::int64_t>(body, "high", digit).error().message ==
-        "high is 10, and must be from 1 to 9");
+        "high is 10, but must be between 1 and 9");
   CHECK_FALSE(ReadField<std::optional<std::int64_t>>(body, "absent", digit).value());
 }
 

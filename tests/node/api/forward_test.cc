@@ -46,15 +46,15 @@ using gossip::MemberState;
 
 TEST_CASE("Forward: the error names the node that cannot answer, and the reason") {
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "b"),
-             Contains("only node b can answer"));
+             Contains("only node b can handle this request"));
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kUnreachable, 1), "a"),
              Contains("it is unreachable"));
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kDead, 1), "a"), Contains("it is dead"));
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kLeft, 1), "a"), Contains("it has left"));
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 0), "a"),
-             Contains("the address of its API is not known yet"));
+             Contains("its API address is not known yet"));
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a"),
-             Contains("node a does not answer: "));
+             Contains("node a is not responding: "));
 }
 
 TEST_CASE("Forward: a node of an older release is named, and not taken for a missing object") {
@@ -62,7 +62,7 @@ TEST_CASE("Forward: a node of an older release is named, and not taken for a mis
   const auto older = KnownThere(node, http::ErrorResponse(404, "path not found"));
   REQUIRE_FALSE(older);
   CHECK(older.error().message ==
-        "node a has an older release that cannot do this: upgrade it first");
+        "node a runs an older release that does not support this; upgrade it first");
   CHECK(KnownThere(node, http::ErrorResponse(404, "instance web1 not found"))->status == 404);
   CHECK(KnownThere(node, {.body = "{}"})->status == 200);
 }
@@ -119,9 +119,9 @@ TEST_CASE("Forward: a body is passed on, but only if it has the expected length"
     return got;
   };
   CHECK(pass(bytes.size()) == bytes);
-  CHECK_THAT(pass(5).error().message, Contains("has 1000000 bytes, and not the 5"));
+  CHECK_THAT(pass(5).error().message, Contains("has 1000000 bytes, but the database records 5"));
   gone = true;
-  CHECK_THAT(pass(5).error().message, Contains("node a answers 404"));
+  CHECK_THAT(pass(5).error().message, Contains("node a returned HTTP 404"));
 }
 
 }  // namespace sf::api

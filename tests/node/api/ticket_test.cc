@@ -54,26 +54,26 @@ TEST_CASE("Ticket: another node reads what the first one has written") {
 TEST_CASE("Ticket: late, changed and foreign ones are refused") {
   const std::string text = Ticket{.node = NodeId("n2")}.Seal(Keys(1), kIssued);
   CHECK(TicketRefusal(Keys(1), text, kIssued + Ticket::kLifetime + 1s) ==
-        "ticket refused: it was valid for 30 s; ask for another one");
+        "ticket refused: expired after 30 s; request a new one");
   CHECK(TicketRefusal(Keys(2), text) ==
-        "ticket refused: it was not made for this request with a key of this cluster");
+        "ticket refused: not issued by this cluster for this request");
   std::string other = text;
   other[10] = other[10] == 'A' ? 'B' : 'A';
-  CHECK(TicketRefusal(Keys(1), other).starts_with("ticket refused: it was not made"));
+  CHECK(TicketRefusal(Keys(1), other).starts_with("ticket refused: not issued"));
   CHECK(TicketRefusal(Keys(1), "x") == "ticket refused: malformed");
   // Claims for another purpose.
   const std::string call = SealClaims(Keys(1), Sealed::kCall, {{"to", 0}});
-  CHECK(TicketRefusal(Keys(1), call).starts_with("ticket refused: it was not made"));
+  CHECK(TicketRefusal(Keys(1), call).starts_with("ticket refused: not issued"));
   CHECK(TicketRefusal(Keys(1), SealClaims(Keys(1), Sealed::kStream, {{"to", 0}})) ==
-        "ticket refused: it lacks a claim");
+        "ticket refused: a claim is missing");
 }
 
 TEST_CASE("UsedOnce: forgets what has expired, and refuses too many") {
   UsedOnce used(10s, 2);
   CHECK(used.Use("a", kIssued));
-  CHECK(used.Use("a", kIssued).error().message == "it was used before");
+  CHECK(used.Use("a", kIssued).error().message == "already used");
   CHECK(used.Use("b", kIssued + 1s));
-  CHECK(used.Use("c", kIssued + 2s).error().message == "too many came within 10 s");
+  CHECK(used.Use("c", kIssued + 2s).error().message == "too many requests within 10 s");
   CHECK(used.Use("c", kIssued + 11s));
 }
 

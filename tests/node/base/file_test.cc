@@ -80,7 +80,7 @@ TEST_CASE("File: reading a file above the limit is an error") {
   CHECK(ReadWhole(folder / "file", 5).value() == "12345");
   const Error error = ReadWhole(folder / "file", 4).error();
   CHECK(error.code == Code::kTooLarge);
-  CHECK(error.message == (folder / "file").string() + " has more than 4 bytes");
+  CHECK(error.message == (folder / "file").string() + " is larger than 4 bytes");
   CHECK(ReadWhole("/dev/zero", 100'000).error().code == Code::kTooLarge);
 }
 

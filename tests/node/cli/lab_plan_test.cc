@@ -84,7 +84,7 @@ TEST_CASE("PlanLab: the lines follow the steps, and objects of others are never 
   SECTION("others use a network that would be replaced") {
     steps[1].change = {{.verdict = ChangeVerdict::kReplace, .uuid = "n1"}};
     CHECK_THAT(PlanLab(LabFile(), PresentLab(), steps).error().message,
-               Catch::Contains("of others use it: theirs"));
+               Catch::Contains("outside this file use it: theirs"));
   }
 }
 

@@ -35,7 +35,7 @@ TEST_CASE("Packer: a file that shrinks is not filled up") {
   };
   const auto added = Packer(shrink, Packer::HardLinks::kKept).Add(folder / "log", "log", 0644);
   REQUIRE(!added);
-  CHECK(added.error().message.ends_with("has shrunk during the copy"));
+  CHECK(added.error().message.ends_with("shrank during the copy"));
 }
 
 }  // namespace

@@ -58,9 +58,9 @@ TEST_CASE("ApiClient: every refusal has its exit status and the server's message
 TEST_CASE("ApiClient: an answer that is not from the API is reported as such") {
   Session session;
   session.server.Put("/page", {.body = "<html>", .status = 500});
-  CHECK_THAT(session.Refused("/page").message, Contains("answers 500: <html>"));
+  CHECK_THAT(session.Refused("/page").message, Contains("returned HTTP 500: <html>"));
   session.server.Put("/moved", {.status = 301, .headers = {{"Location", "https://there"}}});
-  CHECK_THAT(session.Refused("/moved").message, Contains("see https://there"));
+  CHECK_THAT(session.Refused("/moved").message, Contains("redirects (HTTP 301) to https://there"));
   session.server.Put("/auth", {.body = "hello"});
   CHECK_THAT(session.Refused("/x").message, Contains("not a Shaken Fist API"));
   session.server.Stop();

@@ -65,8 +65,7 @@ TEST_CASE("Unpack: a folder does not replace a local file") {
   const auto done = UnpackEntries(folder.path(), {file + "/", file + "/deep/a"});
   REQUIRE(!done);
   CHECK(done.error().message ==
-        file +
-            " would replace a file by a directory, and was left out; 1 more did not arrive either");
+        "skipped " + file + ": cannot overwrite a file with a directory (and 1 more not copied)");
   CHECK(fs::file_size(folder.path() / file) == 4);
 }
 

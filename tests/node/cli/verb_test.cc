@@ -95,10 +95,11 @@ TEST_CASE("Verb: a disk has a size, a base, or both") {
   CHECK(whole[0]["base"] == "http://u@h/i.qcow2");
   CHECK(whole[0]["size"].is_null());
   CHECK(whole[1]["base"] == "label:gold");
-  CHECK_THAT(InstanceError({{"disk", {"8x"}}}), Contains("the size of a disk"));
+  CHECK_THAT(InstanceError({{"disk", {"8x"}}}), Contains("disk size"));
   CHECK(Instance({{"disk", {"cirros"}}})["disk"][0]["base"] == "cirros");
-  CHECK_THAT(InstanceError({{"diskspec", {"size"}}}), Contains("--diskspec is a list like"));
-  CHECK_THAT(InstanceError({}), Contains("an instance has a disk"));
+  CHECK_THAT(InstanceError({{"diskspec", {"size"}}}),
+             Contains("invalid --diskspec 'size': expected key=value"));
+  CHECK_THAT(InstanceError({}), Contains("an instance requires a disk"));
 }
 
 TEST_CASE("Verb: networks are in the order --floated, --network, --networkspec") {

@@ -19,22 +19,23 @@ std::string ReadAs(const std::string& text, const std::string& path = "f") {
 }  // namespace
 
 TEST_CASE("ParseYaml: a broken file is refused, with the place of its cause") {
-  CHECK(ReadAs("a: 1\nb: \"open\nc: 2\n") == "f:2:4: this quote is not closed");
-  CHECK(ReadAs("a: 1\n---\n# nothing\n---\nb: 2\n") == "f:5:1: a second document begins");
+  CHECK(ReadAs("a: 1\nb: \"open\nc: 2\n") == "f:2:4: unterminated quoted string");
+  CHECK(ReadAs("a: 1\n---\n# nothing\n---\nb: 2\n") ==
+        "f:5:1: the file must contain only one YAML document");
   CHECK(ReadAs("{\"name\": \"lab\"},") == "f:1:16: did not find expected <document start>");
   CHECK(ReadAs("a:\n\tb: 1") ==
-        "f:2:1: this line is indented with a tab, but YAML takes only spaces");
+        "f:2:1: this line is indented with a tab, but YAML allows only spaces");
   CHECK_THAT(ReadAs("- note: \"open\n- user_data: \"#cloud-config\"\n"),
-             Catch::StartsWith("f:1:9: this quote is not closed"));
-  CHECK(ReadAs("a: 1\na: 2") == "f:2:1: a is given twice");
-  CHECK(ReadAs("{\"ä\": [1, {}],\n \"b\": 2, \"ä\": 3}") == "f:2:10: ä is given twice");
-  CHECK(ReadAs("a: *b") == "f:1:4: there is no &b before this place");
+             Catch::StartsWith("f:1:9: unterminated quoted string"));
+  CHECK(ReadAs("a: 1\na: 2") == "f:2:1: duplicate key a");
+  CHECK(ReadAs("{\"ä\": [1, {}],\n \"b\": 2, \"ä\": 3}") == "f:2:10: duplicate key ä");
+  CHECK(ReadAs("a: *b") == "f:1:4: undefined alias: no anchor &b before this point");
   CHECK(ReadAs("a: 1\nb: x\x01") == "f:2:5: control characters are not allowed");
   CHECK(ReadAs(std::string("{}\0x", 4)) == "f:1:3: control characters are not allowed");
   CHECK_THAT(ReadAs("a: {{ name }}"),
              Catch::StartsWith("f:1:5: a list or a mapping cannot be a key"));
-  CHECK_THAT(ReadAs("a: !secret"), Catch::StartsWith("f:1:4: sf does not know this tag"));
-  CHECK_THAT(ReadAs("<<: common"), Catch::StartsWith("f:1:1: << takes a mapping"));
+  CHECK_THAT(ReadAs("a: !secret"), Catch::StartsWith("f:1:4: unknown tag"));
+  CHECK_THAT(ReadAs("<<: common"), Catch::StartsWith("f:1:1: << expects a mapping"));
   CHECK_THAT(ReadAs("{\"a\": 1\n\"b\": 2}", "f.json"), Catch::StartsWith("f.json: line 2"));
 }
 
@@ -56,14 +57,14 @@ TEST_CASE("ParseYaml: depth and the bytes of aliases are limited") {
     return std::string(levels, '[') + std::string(levels, ']');
   };
   CHECK(ReadAs(nested(kDeepestDocument)) == nested(kDeepestDocument));
-  CHECK(ReadAs(nested(100'000)) == "f:1:33: the file is too deep: it has more than 32 levels");
+  CHECK(ReadAs(nested(100'000)) == "f:1:33: the file is nested too deeply (more than 32 levels)");
   CHECK_THAT(ReadAs("a: &a " + nested(31) + "\nb: [*a]"),
-             Catch::Contains("f:2:5: the file is too deep"));
+             Catch::Contains("f:2:5: the file is nested too deeply"));
 
   std::string text = "a0: &a0 " + std::string(4000, 'x') + "\n";
   for (int level = 1; level < 20; ++level)
     text += fmt::format("a{0}: &a{0} [*a{1}, *a{1}, *a{1}]\n", level, level - 1);
-  CHECK_THAT(ReadAs(text), Catch::EndsWith("with its aliases, it has more than 16 MiB"));
+  CHECK_THAT(ReadAs(text), Catch::EndsWith("more than 16 MiB with aliases expanded"));
 }
 
 TEST_CASE("Document: a mistake in a merged field is shown where the field stands") {

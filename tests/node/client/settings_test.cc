@@ -102,7 +102,7 @@ TEST_CASE("Settings: a key in a file is never sent to another server or namespac
   const auto url = Files(kHome, "").Read({.url = "http://stranger"});
   REQUIRE(!url);
   CHECK_THAT(url.error().message, Contains("no namespace: "));
-  CHECK_THAT(url.error().message, Contains("home was not used, as it is for http://home"));
+  CHECK_THAT(url.error().message, Contains("home was ignored because it is for http://home"));
 
   const auto name_space = Files(kHome, "").Read({.name_space = "other"});
   REQUIRE(!name_space);
@@ -121,12 +121,13 @@ TEST_CASE("Settings: a key in a file is never sent to another server or namespac
 
 TEST_CASE("Settings: errors name what is missing or invalid, and what to do") {
   CHECK_THAT(Files("", "").Read().error().message,
-             Contains("no API URL: run sf login URL, or give --apiurl, or set SHAKENFIST_API_URL"));
+             Contains("no API URL: run sf login URL, pass --apiurl, or set SHAKENFIST_API_URL"));
   CHECK_THAT(Files("{", "").Read().error().message, Contains("home: not a JSON object"));
-  CHECK_THAT(Files(R"({"key": 7})", "").Read().error().message, Contains("key is not a text"));
+  CHECK_THAT(Files(R"({"key": 7})", "").Read().error().message, Contains("key must be a string"));
   CHECK(Files("{", "").Read().error().code == Code::kInvalid);
-  CHECK_THAT(Files(R"({"api_url": "http://h"})", "").Read().error().message,
-             Contains("home has api_url, which is none of apiurl, namespace, key and cacert"));
+  CHECK_THAT(
+      Files(R"({"api_url": "http://h"})", "").Read().error().message,
+      Contains("home has the unknown setting api_url (expected apiurl, namespace, key or cacert)"));
   // A file that is not needed may be invalid.
   CHECK(Files("{", "").Read({}, kEnvironment));
 }

@@ -102,17 +102,17 @@ TEST_CASE("Backup: missing, repeated and additional lines are found") {
   const std::size_t third = text.find('\n', second) + 1;
   CHECK_THAT(ErrorOf(text.substr(0, second) + text.substr(third)), Contains("lines are missing"));
   CHECK_THAT(ErrorOf(text.substr(0, third) + text.substr(second)), Contains("lines are missing"));
-  CHECK_THAT(ErrorOf(text + "\n"), Contains("goes on after its end"));
-  CHECK_THAT(ErrorOf(text + text), Contains("goes on after its end"));
+  CHECK_THAT(ErrorOf(text + "\n"), Contains("unexpected data after the end"));
+  CHECK_THAT(ErrorOf(text + text), Contains("unexpected data after the end"));
 }
 
 TEST_CASE("Backup: the error for other files and formats says so") {
   for (const char* text :
        {"", "\n", "[]\n", "{}\n", "-- MariaDB dump 10.19\n", "{\"format\": 1}\n"}) {
-    CHECK(ErrorOf(text) == "this is not a backup of Shaken Fist");
+    CHECK(ErrorOf(text) == "not a Shaken Fist backup");
   }
   CHECK(ErrorOf("{\"format\":\"shakenfist backup\",\"version\":2}\n") ==
-        "the backup's format has version 2, and this sf-node knows 1");
+        "unsupported backup format version 2: expected 1");
 }
 
 // A forged backup can have a correct checksum, and names go into SQL unquoted.
@@ -132,7 +132,7 @@ TEST_CASE("Backup: invalid tables and rows are refused") {
   };
   for (const auto& parts : wrong) {
     CAPTURE(json(parts).dump());
-    CHECK_THAT(ErrorOf(Written(parts)), Contains("this is no"));
+    CHECK_THAT(ErrorOf(Written(parts)), Contains("invalid table"));
   }
 }
 

@@ -55,10 +55,10 @@ TEST_CASE("Members: without a node that runs here, the error says what to do") {
   REQUIRE(::mkdtemp(folder.data()) != nullptr);
   CHECK(FetchMembers(folder).error().message.find("no node has run here yet") == 0);
   std::ofstream(std::filesystem::path(folder) / "local_api.json") << "{}";
-  CHECK(FetchMembers(folder).error().message.find("is not what a node wrote") != std::string::npos);
+  CHECK(FetchMembers(folder).error().message.find("is corrupt") != std::string::npos);
   REQUIRE(WriteLocalApi(folder, {"http://127.0.0.1:1", "token"}));
   CHECK(ReadLocalApi(folder)->token == "token");
-  CHECK(FetchMembers(folder).error().message.find("this host's node does not answer") == 0);
+  CHECK(FetchMembers(folder).error().message.find("sf-node on this host is not responding") == 0);
   std::filesystem::remove_all(folder);
 }
 

@@ -37,9 +37,10 @@ TEST_CASE("DescribeWait: suggests a recovery only if nothing else would help") {
         "192.0.2.13 must start first, because it has the last change");
   CHECK(with({.ip = "192.0.2.13", .state = ReplicaState::kNoPosition}) ==
         "192.0.2.13 cannot find its last change, which may be the newest");
-  CHECK(with(Silent("192.0.2.13")) ==
-        "192.0.2.11 has change 6, 192.0.2.13 does not answer; if one will not return: sudo sf-node "
-        "database recover");
+  CHECK(
+      with(Silent("192.0.2.13")) ==
+      "192.0.2.11 has change 6, 192.0.2.13 is not responding; if one will not return: sudo sf-node "
+      "database recover");
 }
 
 TEST_CASE("HowToStart: of copies with the same changes, exactly one begins") {

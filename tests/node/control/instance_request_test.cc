@@ -123,7 +123,7 @@ TEST_CASE("ParseInstanceRequest: each error names the field") {
       Bad{"/metadata", json({{"affinity", {{"a", "b"}}}}),
           "metadata affinity a is not a whole number"},
       Bad{"/side_channels", json({"a/b"}), "side_channels"},
-      Bad{"/secure_boot", true, "secure_boot needs uefi"});
+      Bad{"/secure_boot", true, "secure_boot requires uefi"});
   CAPTURE(bad.pointer, bad.value);
   json body = ClientBody();
   body[json::json_pointer(bad.pointer)] = bad.value;
@@ -135,7 +135,7 @@ TEST_CASE("ParseInstanceRequest: each error names the field") {
 TEST_CASE("ParseInstanceRequest: an nvram template is in the cloud, and needs UEFI") {
   json body = ClientBody();
   body["nvram_template"] = "label:golden";
-  CHECK(Refusal(body).message == "nvram_template needs uefi");
+  CHECK(Refusal(body).message == "nvram_template requires uefi");
   body["uefi"] = true;
   const auto instance = ParseInstanceRequest(body, kTeam);
   REQUIRE(instance);

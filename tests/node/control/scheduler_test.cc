@@ -105,7 +105,7 @@ TEST_CASE("Place: an unmet requirement is a conflict, and a full node that meets
                       {NodeId("c"), {"cache"}}};
   CHECK(scene.Ranked() == Names{"c"});
   scene.nodes[2].used.cpus = 10;
-  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Contains("c has 0 cpus free"));
+  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Contains("c has 0 of 10 CPUs free"));
   scene.nodes[2].drained = true;
   CHECK(scene.Refusal(Code::kConflict) ==
         "no node meets the requirements of metadata.affinity: c is drained, a has no instance with "
@@ -136,9 +136,9 @@ TEST_CASE("Place: the error says what each node lacks") {
   scene.nodes[3].state = "missing";
   scene.cluster.members = {Member("lost", gossip::MemberState::kUnreachable)};
   CHECK(scene.Refusal(Code::kNoCapacity) ==
-        "no node has room for 2 cpus, 100 MB of memory and 8 GB of disk: gone is stopped,"
-        " lost is unreachable, cpu has 1 cpus free, memory has 50 MB of memory free,"
-        " over has 0 MB of memory free, disk has 1 GB of disk free");
+        "no node has capacity for 2 CPUs, 100 MB of memory and 8 GB of disk: gone is stopped,"
+        " lost is unreachable, cpu has 1 of 10 CPUs free, memory has 50 of 1000 MB of memory free,"
+        " over has 0 of 1000 MB of memory free, disk has 1 of 100 GB of disk free");
   scene.nodes.clear();
   CHECK_THAT(scene.Refusal(Code::kNoCapacity), Catch::EndsWith("GB of disk"));
 }
@@ -160,7 +160,7 @@ TEST_CASE("Place: the reasons contain each filter's result and each node's rank"
                      {{"filter", "disk"}, {"left_over", 1}, {"nodes", {"a"}}}}));
   CHECK(reasons["left_out"] ==
         json::array({{{"node", "c"}, {"filter", "state"}, {"why", "is missing"}},
-                     {{"node", "b"}, {"filter", "cpus"}, {"why", "has 0 cpus free"}}}));
+                     {{"node", "b"}, {"filter", "cpus"}, {"why", "has 0 of 10 CPUs free"}}}));
   CHECK(reasons["ranked"] == json::array({{{"node", "a"},
                                            {"why", "90 % of its cpus left"},
                                            {"affinity", 0},
@@ -178,7 +178,8 @@ TEST_CASE("Place: in a large cluster, the reasons do not contain all nodes") {
   CHECK(placement->reasons["filters"][2]["left_over"] == 500);
   CHECK(placement->reasons.dump().size() < 64'000);
   scene.wanted.spec.cpus = 11;
-  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Catch::EndsWith("n9 has 10 cpus free and 990 more"));
+  CHECK_THAT(scene.Refusal(Code::kNoCapacity),
+             Catch::EndsWith("n9 has 10 of 10 CPUs free and 990 more"));
 }
 
 TEST_CASE("Place: cached images count as much as a tenth of the room") {
@@ -261,7 +262,7 @@ TEST_CASE("Place: if the owner requires a node, no other one is chosen") {
   scene.wanted.spec.placed_on = NodeId("b");
   CHECK(scene.Ranked() == Names{"b"});
   scene.wanted.spec.cpus = 2;
-  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Catch::EndsWith(": b has 1 cpus free"));
+  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Catch::EndsWith(": b has 1 of 10 CPUs free"));
   scene.nodes[1].state = "missing";
   CHECK_THAT(scene.Refusal(Code::kNotFound), Contains("node b not found") && Contains("missing"));
   scene.wanted.spec.placed_on = NodeId("nobody");

@@ -70,13 +70,13 @@ TEST_CASE("Monitor: lasting slowness is a notice, and no problem") {
   CHECK(notices_after(60s).empty());
   node.values.calls = {.all = 99, .timed = 99, .slow = 99};
   auto notices = notices_after(60s);
-  CHECK(notices["Overloaded"] == "it is overloaded, with a load of 43 on 2 CPUs");
-  CHECK(notices["DiskSlow"] == "a small write to its disk takes 3.0 s");
+  CHECK(notices["Overloaded"] == "overloaded (load 43 on 2 CPUs)");
+  CHECK(notices["DiskSlow"] == "slow disk (a small write takes 3.0 s)");
   host.runnable_threads = 1;
   host.write_latency = 5ms;
   CHECK(notices_after(60s).empty());
   host.cpu_wait += 30s;
-  CHECK_THAT(notices_after(60s)["Overloaded"], Contains("waits for a CPU 50 % of the time"));
+  CHECK_THAT(notices_after(60s)["Overloaded"], Contains("waits for a CPU 50% of the time"));
   CHECK(notices_after(60s).empty());
 }
 
@@ -99,13 +99,14 @@ TEST_CASE("Monitor: Docker and the backup are not blamed for a slow disk or for 
   CHECK(node.monitor.FullReport(node.now).problems["BackupMissing"] == "it hangs");
   CHECK(node.ProblemsAfter(60s) == all);
   CHECK(node.monitor.FullReport(node.now).problems["BackupMissing"] ==
-        "it hangs; its slow disk may be the cause");
+        "it hangs; the slow disk may be the cause");
   node.values.host = {.open_files = 1024, .max_files = 1024};
   CHECK(node.ProblemsAfter(1s) == Names{"NothingReconciled", "OutOfDescriptors"});
   CHECK_THAT(node.monitor.FullReport(node.now).problems["NothingReconciled"],
-             Contains("its limit of open files may be the cause"));
+             Contains("the open file limit may be the cause"));
   node.values.database.writable = false;
-  CHECK_THAT(node.monitor.FullReport(node.now).problems["DatabaseAway"], Contains("open files"));
+  CHECK_THAT(node.monitor.FullReport(node.now).problems["DatabaseAway"],
+             Contains("open file limit"));
 }
 
 TEST_CASE("Monitor: a long round trip is a problem only if it lasts") {
@@ -126,7 +127,7 @@ TEST_CASE("Monitor: a value that is unknown is no problem") {
   node.values.certificate_expires = std::chrono::system_clock::now() + std::chrono::days(13);
   CHECK(node.ProblemsAfter(1s) == Names{"CertificateExpires", "DiskReserve"});
   CHECK(node.monitor.Report().problems["CertificateExpires"] ==
-        "its certificate expires in 13 days");
+        "the node certificate expires in 13 days");
 }
 
 }  // namespace

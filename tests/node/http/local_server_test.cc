@@ -147,7 +147,7 @@ TEST_CASE("LocalServer: its end stops a download", "[http]") {
       },
       [](std::string_view) { return Result<void>(); });
   REQUIRE(!done);
-  CHECK(done.error().message.find("before the end of its answer") != std::string::npos);
+  CHECK(done.error().message.find("before the response was complete") != std::string::npos);
 }
 
 // A library that was built for select() answers 500 here.

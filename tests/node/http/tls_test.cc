@@ -59,7 +59,7 @@ TEST_CASE("TLS: only a client that knows the authority trusts the server") {
              Contains("its certificate is not trusted here"));
   CHECK_THAT(Ask(served, {.authorities = Authority().certificate}, "localhost").error().message,
              Contains("localhost"));
-  CHECK(Ask(served, {.authorities = "nonsense"}).error().message.find("authorities") !=
+  CHECK(Ask(served, {.authorities = "nonsense"}).error().message.find("CA certificates") !=
         std::string::npos);
 }
 
@@ -72,7 +72,8 @@ TEST_CASE("TLS: a server can be identified by its key alone, whatever its certif
              Contains("certificate has expired"));
   const auto wrong = Ask(served, {.public_key = TestTls().public_key()});
   REQUIRE_FALSE(wrong);
-  CHECK_THAT(wrong.error().message, Contains("another server than the one that was meant"));
+  CHECK_THAT(wrong.error().message,
+             Contains("the server's public key does not match the expected one"));
 }
 
 TEST_CASE("TLS: a client that uses plain HTTP gets an error in plain HTTP") {
@@ -180,11 +181,12 @@ TEST_CASE("TLS: the error for an invalid certificate or key names it, and the ol
     CHECK(used.error().message.find("PRIVATE") == std::string::npos);
     return used.error().message;
   };
-  CHECK_THAT(refusal("", good.key), Contains("chain.pem holds no certificate in PEM"));
+  CHECK_THAT(refusal("", good.key), Contains("chain.pem contains no PEM certificate"));
   CHECK_THAT(refusal(good.certificate.substr(0, 200), good.key), Contains("chain.pem"));
-  CHECK_THAT(refusal(good.certificate, ""), Contains("key.pem holds no private key"));
+  CHECK_THAT(refusal(good.certificate, ""),
+             Contains("key.pem contains no unencrypted PEM private key"));
   CHECK_THAT(refusal(good.certificate, other.key),
-             Contains("the key in key.pem is not that of the certificate in chain.pem"));
+             Contains("the key in key.pem does not match the certificate in chain.pem"));
   CHECK(Ask(TestServer(TlsOptions(tls), Hello), {.authorities = Authority().certificate}));
 
   const auto left = tls.expires() - std::chrono::system_clock::now();

@@ -159,7 +159,7 @@ TEST_CASE("Config: every command is recognised", "[config]") {
   CHECK(ErrorOf({"backup"}) == "--to DIR or FILE is required; see sf-node --help");
   CHECK(ErrorOf({"backup", "a", "--prune"}) == "--prune requires --to; see sf-node --help");
   CHECK(ErrorOf({"backup", "a", "b"}) == "unknown command 'b'; see sf-node --help");
-  CHECK(ErrorOf({}) == "no command is given; see sf-node --help");
+  CHECK(ErrorOf({}) == "missing command; see sf-node --help");
   CHECK(ErrorOf({"rum"}) == "unknown command 'rum'; see sf-node --help");
   CHECK(ErrorOf({"run", "check"}) == "unknown command 'check'; see sf-node --help");
 }
@@ -184,14 +184,14 @@ TEST_CASE("Config: help names every option with its variable and default", "[con
 }
 
 TEST_CASE("Config: a secret is refused as an argument, but can be in a file", "[config]") {
-  CHECK(
-      ErrorOf({"run", "--sql-url", kUrl}) ==
-      "--sql-url: others can see it here: name a file that has it, or give it as SHAKENFIST_SQL_URL"
-      " or in the configuration file");
+  CHECK(ErrorOf({"run", "--sql-url", kUrl}) ==
+        "--sql-url: other users can see secrets on the command line: pass the path of a file"
+        " that contains it, or set it in SHAKENFIST_SQL_URL or the configuration file");
   CHECK(Read({"run"}, {{"SHAKENFIST_SQL_URL", kUrl}})->config.sql.password == "SECRET");
   CHECK(Read({"run"}, {{"SHAKENFIST_SQL_URL", Url()}})->config.sql.password == "SECRET");
   REQUIRE(::chmod(Url().c_str(), 0644) == 0);
-  CHECK_THAT(ErrorOf({"run", "--sql-url", Url()}), Catch::Matchers::Contains("owner"));
+  CHECK_THAT(ErrorOf({"run", "--sql-url", Url()}),
+             Catch::Matchers::Contains("accessible by other users"));
   REQUIRE(::chmod(Url().c_str(), 0600) == 0);
   CHECK_THAT(ErrorOf({"run", "--sql-url", "/nonexistent/url"}),
              Catch::Matchers::StartsWith("--sql-url: cannot read /nonexistent/url"));
@@ -255,12 +255,11 @@ TEST_CASE("Config: every option accepts other common spellings", "[config]") {
 
 TEST_CASE("Config: an unknown option is an error that names the nearest one", "[config]") {
   CHECK(ErrorOf({"run", "--api-prot", "1"}) ==
-        "'--api-prot' is not an option; the nearest is --api-port");
-  CHECK(
-      ErrorOf({"run"}, {{"SHAKENFIST_NODE_IPS", "x"}}) ==
-      "the environment's SHAKENFIST_NODE_IPS is not an option; the nearest is SHAKENFIST_NODE_IP");
+        "unknown option '--api-prot'; did you mean --api-port?");
+  CHECK(ErrorOf({"run"}, {{"SHAKENFIST_NODE_IPS", "x"}}) ==
+        "unknown environment variable SHAKENFIST_NODE_IPS; did you mean SHAKENFIST_NODE_IP?");
   CHECK(ErrorOf({"run"}, {}, "#\nram_reserves=1\n") ==
-        "FILE:2: 'ram_reserves' is not an option; the nearest is RAM_RESERVE");
+        "FILE:2: unknown option 'ram_reserves'; did you mean RAM_RESERVE?");
 }
 
 TEST_CASE("Config: a file may use other common spellings", "[config]") {
@@ -295,11 +294,10 @@ TEST_CASE("Config: the variables of clients are ignored", "[config]") {
 }
 
 TEST_CASE("Config: an invalid file is an error that names the line", "[config]") {
-  CHECK(ErrorOf({"run"}, {}, "\nZONE\n") == "FILE:2: the line is not of the form NAME=value");
+  CHECK(ErrorOf({"run"}, {}, "\nZONE\n") == "FILE:2: invalid line: expected NAME=value");
   CHECK(ErrorOf({"run"}, {}, "ZONE=\"a\n") == "FILE:1: write the value of ZONE without quotes");
-  CHECK(ErrorOf({"run"}, {}, "ZONE=a\nzone=b\n").starts_with("FILE:2: ZONE was given before, at "));
-  CHECK(
-      ErrorOf({"run"}, {}, "ZONE=a\n\nZONE=b\n").starts_with("FILE:3: ZONE was given before, at "));
+  CHECK(ErrorOf({"run"}, {}, "ZONE=a\nzone=b\n").starts_with("FILE:2: ZONE is already set at "));
+  CHECK(ErrorOf({"run"}, {}, "ZONE=a\n\nZONE=b\n").starts_with("FILE:3: ZONE is already set at "));
   CHECK(ErrorOf({"run", "--sql-url", Url()}, {}, "ZONE=a b\n")
             .starts_with("FILE:1: ZONE: 'a b' is not"));
   const auto missing = ReadInvocation({"run", "--config", "/nonexistent/node.conf"}, {}, Host());
@@ -320,35 +318,37 @@ TEST_CASE("Config: a value out of range is an error that names where it came fro
       {"--api-threads", "-1", "is not a whole number"},
       {"--cpu-overcommit-ratio", "nan", "is not a number from 0.1 to 100"},
       {"--ram-overcommit-ratio", "inf", "is not a number"},
-      {"--node-name", "", "is not a name"},
-      {"--node-name", "a_b", "is not a name"},
-      {"--node-name", std::string(64, 'a'), "is not a name"},
+      {"--node-name", "", "is not a valid name"},
+      {"--node-name", "a_b", "is not a valid name"},
+      {"--node-name", std::string(64, 'a'), "is not a valid name"},
       {"--node-ip", "host", "is not an IPv4 address"},
       {"--node-ip", "1.2.3", "is not an IPv4 address"},
-      {"--node-mesh-nic", "../eth0", "is not the name of a network interface"},
+      {"--node-mesh-nic", "../eth0", "is not a valid network interface name"},
       {"--api-address", "1.2.3.4,localhost", "'localhost' is not an IPv4 or IPv6 address"},
-      {"--api-address", ", ", "names no address"},
+      {"--api-address", ", ", "expected at least one address"},
       {"--storage-path", "srv", "is not an absolute path"},
       {"--template-path", "x", "is not an absolute path"},
       {"--virt-type", "xen", "'xen' is not one of auto, kvm, qemu"},
       {"--log-level", "loud", "'loud' is not one of debug, info, warn, error"},
-      {"--log-json", "perhaps", "'perhaps' is neither true nor false"},
+      {"--log-json", "perhaps", "'perhaps' is not a boolean: expected true or false"},
       {"--ram-reserve", "512K", "'512K' is not a whole number"},
       {"--ram-reserve", "-1", "'-1' is not a whole number"},
-      {"--libvirt-uri", "", "it is empty"},
+      {"--libvirt-uri", "", "must not be empty"},
       {"--floating-network", "10.0.0.0/30", "fewer than 8 addresses"},
       {"--floating-network", "127.0.0.0/24", "127.0.0.0/8 (loopback)"},
       {"--publish-address", "here", "'here' is not an IPv4 address"},
-      {"--publish-address", "192.0.2.7", "must be free, and is this node's own"},
-      {"--publish-address", "192.168.20.9", "must be free, and is in FLOATING_NETWORK"},
-      {"--console-ports", "30000", "is not a range of ports"},
-      {"--console-ports", "40000-30000", "is not a range of ports"},
-      {"--console-ports", "1-2-3", "is not a range of ports"},
+      {"--publish-address", "192.0.2.7", "must be an unused address, but is this node's own"},
+      {"--publish-address", "192.168.20.9",
+       "must be an unused address, but is in FLOATING_NETWORK"},
+      {"--console-ports", "30000", "is not a port range"},
+      {"--console-ports", "40000-30000", "is not a port range"},
+      {"--console-ports", "1-2-3", "is not a port range"},
       {"--gossip-seeds", "192.0.2.1,there", "'there' is not an IPv4 address"},
       {"--gossip-seeds", "192.0.2.1:0", "is not a whole number from 1 to 65535"},
       {"--gossip-key-file", "keys", "is not an absolute path"},
       {"--api-trusted-proxies", "10.0.0.1,proxy", "'proxy' is not an address or a netblock"},
-      {"--api-trusted-proxies", "10.0.0.0/33", "'10.0.0.0/33' has no prefix from 0 to 32"},
+      {"--api-trusted-proxies", "10.0.0.0/33",
+       "'10.0.0.0/33' has an invalid prefix length: expected 0 to 32"},
       {"--console-address", "::x", "is not an IPv4 or IPv6 address"},
   }));
   const std::string error = ErrorOf({"run", "--sql-url", Url(), bad.flag + "=" + bad.value});
@@ -379,7 +379,8 @@ TEST_CASE("Config: the options for networks and their guests have defaults", "[c
 }
 
 TEST_CASE("Config: an error names a missing option and how to set it", "[config]") {
-  CHECK(ErrorOf({"run"}).find("Give it as --sql-url, SHAKENFIST_SQL_URL or in the file") !=
+  CHECK(ErrorOf({"run"}).find(
+            "Set it with --sql-url, SHAKENFIST_SQL_URL or in the configuration file") !=
         std::string::npos);
   HostFacts nowhere = Host();
   nowhere.address.clear();
@@ -409,22 +410,22 @@ TEST_CASE("Config: commands that need no database ask for none", "[config]") {
   for (const char* command : {"run", "migrate", "bootstrap-system-key", "rotate-cluster-key"}) {
     CHECK_THAT(ErrorOf({command}), Catch::Matchers::StartsWith("SQL_URL is not set"));
     CHECK_THAT(ErrorOf({command}, {}, "SQL_URL=/run/credentials/sf-node.service/sql-url\n"),
-               Catch::Matchers::Contains("name the file that its LoadCredential= reads"));
+               Catch::Matchers::Contains("specify the file that its LoadCredential= reads"));
   }
 }
 
 TEST_CASE("Config: options that contradict each other are an error", "[config]") {
   CHECK(ErrorOf({"run", "--sql-url", Url(), "--api-port", "30001"}) ==
-        "API_PORT 30001 lies in CONSOLE_PORTS 30000-39999: move one of them");
+        "API_PORT 30001 is within CONSOLE_PORTS 30000-39999: change one of them");
   CHECK(ErrorOf({"run", "--sql-url", Url(), "--gossip-port", "30001"}) ==
-        "GOSSIP_PORT 30001 lies in CONSOLE_PORTS 30000-39999: move one of them");
+        "GOSSIP_PORT 30001 is within CONSOLE_PORTS 30000-39999: change one of them");
   CHECK(ErrorOf({"run", "--sql-url", Url(), "--api-tls-cert", "/c.pem"}) ==
         "API_TLS_CERT is set without API_TLS_KEY: HTTPS needs both, and plain HTTP neither");
   CHECK(ErrorOf({"run", "--sql-url", Url(), "--api-tls-key", "/k.pem"}) ==
         "API_TLS_KEY is set without API_TLS_CERT: HTTPS needs both, and plain HTTP neither");
   CHECK(Read({"run", "--sql-url", Url(), "--api-tls-ca", "/ca.pem"}));
   CHECK(ErrorOf({"run", "--sql-url", Url(), "--gossip-port", "13000"}) ==
-        "API_PORT and GOSSIP_PORT are both 13000: move one of them");
+        "API_PORT and GOSSIP_PORT are both 13000: change one of them");
   CHECK(ErrorOf({"run", "--zone", "a", "--zone", "b"}).starts_with("--zone: "));
 }
 
@@ -465,7 +466,7 @@ TEST_CASE("Config: the system key comes from the environment or a file, never fr
   const Environment environment = {{"SHAKENFIST_SYSTEM_KEY", "from-env"}};
   CHECK(read({}, environment)->system_key == "from-env");
   CHECK(read({"--key-file", key.path()}, environment).error().message ==
-        "--key-file and SHAKENFIST_SYSTEM_KEY both give a key: keep one of them");
+        "--key-file and SHAKENFIST_SYSTEM_KEY both specify a key: use only one of them");
   CHECK_FALSE(read({"--key-file", empty.path()}, {}));
   CHECK_FALSE(read({"--key-file", "/nonexistent"}, {}));
   CHECK_FALSE(read({}, {{"SHAKENFIST_SYSTEM_KEY", " "}}));

@@ -125,7 +125,7 @@ TEST_CASE("HttpClient: the number of redirects is limited, and so are protocols"
   const auto file = client.Download(DownloadOf(server.Url("/file")), kWanted, kDropped);
   REQUIRE(!file);
   CHECK(file.error().code == Code::kInvalid);
-  CHECK_THAT(file.error().message, Contains("neither http nor https"));
+  CHECK_THAT(file.error().message, Contains("a protocol other than http or https"));
 }
 
 TEST_CASE("HttpClient: a stalled download is ended") {

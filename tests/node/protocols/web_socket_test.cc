@@ -185,7 +185,7 @@ TEST_CASE("WebSocket: a stream without a close frame was interrupted, and others
     other.content.arrived = bytes;
     other.Read();
     REQUIRE_FALSE(other.last);
-    CHECK_THAT(other.last.error().message, Contains("does not keep to the WebSocket protocol"));
+    CHECK_THAT(other.last.error().message, Contains("violated the WebSocket protocol"));
   }
 }
 

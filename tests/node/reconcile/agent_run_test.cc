@@ -113,7 +113,7 @@ TEST_CASE("AgentRun: an invalid or too long answer is an error, and so is a comp
   CHECK(error(answer) == "execute: command-line is not set");
   answer["return-code"] = "0";
   CHECK(error(answer) == "execute: command-line is not set");
-  CHECK(error(json{{"command", "unknown-command"}}) == "execute: the agent does not say why");
+  CHECK(error(json{{"command", "unknown-command"}}) == "execute: the agent gave no reason");
   CHECK(error(json{{"command", "command-error"}, {"message", std::string(5000, 'x')}}).size() <
         1100);
   CHECK(error(Fail(Code::kTooLarge, "too long")) == "execute: too long");
@@ -152,7 +152,7 @@ TEST_CASE("AgentRun: an answer before the whole file was sent is an error") {
   int packets = 0;
   bed.run->Go({[&](const json&) { ++packets; }, [&] { return packets < 3; }});
   bed.Hear({{"command", "put-file-response"}, {"unique", "op:0"}});
-  CHECK(bed.Error() == "put-blob: the agent answered before the whole file was sent");
+  CHECK(bed.Error() == "put-blob: the agent responded before the whole file was sent");
 }
 
 TEST_CASE("AgentRun: a file is fetched in pieces") {
@@ -182,17 +182,19 @@ TEST_CASE("AgentRun: an invalid or too large file is not kept") {
     CHECK_FALSE(bed.run->has_fetched());
     return bed.Error();
   };
-  CHECK(error(Chunk(0, "aGVs")) == "get-file: a chunk that does not begin at byte 3");
-  CHECK(error(Chunk(4, "aGVs")) == "get-file: a chunk that does not begin at byte 3");
-  CHECK(error(Chunk(3, "@")) == "get-file: a chunk that is not base64");
-  CHECK(error(Chunk(3, "aGVs"), 5) == "get-file: the file has more than 5 bytes");
+  CHECK(error(Chunk(0, "aGVs")) ==
+        "get-file: the agent sent a chunk at the wrong offset: expected 3");
+  CHECK(error(Chunk(4, "aGVs")) ==
+        "get-file: the agent sent a chunk at the wrong offset: expected 3");
+  CHECK(error(Chunk(3, "@")) == "get-file: the agent sent a chunk that is not base64");
+  CHECK(error(Chunk(3, "aGVs"), 5) == "get-file: the file is larger than 5 bytes");
   json failed = Chunk(3, nullptr);
   failed["result"] = false;
   failed["message"] = "path does not exist";
   CHECK(error(failed) == "get-file: path does not exist");
   json nowhere = Chunk(3, "aGVs");
   nowhere.erase("offset");
-  CHECK(error(nowhere) == "get-file: a chunk that does not begin at byte 3");
+  CHECK(error(nowhere) == "get-file: the agent sent a chunk at the wrong offset: expected 3");
 }
 
 TEST_CASE("AgentRun: a stopped run stays stopped") {

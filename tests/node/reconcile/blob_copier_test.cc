@@ -134,7 +134,7 @@ TEST_CASE("BlobCopier: an error names each node with its error") {
   CHECK(error.message == "no node could provide blob b; node n1: no route");
   CHECK(scene.asked == std::vector{n1});
   scene.peers.at(n1).reachable = false;
-  CHECK(scene.Copy("content").error().message == "blob b is on n1, n2, and none answers");
+  CHECK(scene.Copy("content").error().message == "blob b is on n1, n2 (unavailable)");
   scene.peers.clear();
   CHECK(scene.Copy("content").error().message == "blob b is on no node");
 }

@@ -39,7 +39,7 @@ TEST_CASE("StalledSteps: only a copy may run for long, also after a failure") {
   steps.End("copy", Fail(Code::kUnavailable, "once"), StepSecond(0));
   steps.Begin("copy", /*is_copy=*/true, StepSecond(1));
   steps.Begin("build", /*is_copy=*/false, StepSecond(1));
-  CHECK(steps.List(StepSecond(3600)) == StepErrors{{"build", "its current step does not end"}});
+  CHECK(steps.List(StepSecond(3600)) == StepErrors{{"build", "the current step has not finished"}});
   steps.End("copy", Fail(Code::kUnavailable, "twice"), StepSecond(3600));
   CHECK_FALSE(steps.List(StepSecond(3601)).contains("copy"));
 }

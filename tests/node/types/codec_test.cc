@@ -27,14 +27,14 @@ TEST_CASE("ReadRequest: an error names the field that is at fault") {
   };
   const Mistake mistake = GENERATE(
       Mistake{R"({})", "name", "name is missing"},
-      Mistake{R"({"name": "a", "cpus": 0})", "cpus", "cpus is 0, and must be from 1 to 1024"},
+      Mistake{R"({"name": "a", "cpus": 0})", "cpus", "cpus is 0, but must be between 1 and 1024"},
       Mistake{R"({"name": "a", "disk": [{}, {"size": "big"}]})", "disk[1].size",
               "disk[1].size is not a whole number"},
       Mistake{R"({"name": "a", "configdrive": "floppy"})", "configdrive",
-              "configdrive is neither openstack-disk nor none"},
+              "configdrive must be openstack-disk or none"},
       Mistake{R"({"name": "a", "network": [{"network_uuid": "n", "open_ports": [22, 70000]}]})",
               "network[0].open_ports[1]",
-              "network[0].open_ports[1] is 70000, and must be from 1 to 65535"});
+              "network[0].open_ports[1] is 70000, but must be between 1 and 65535"});
   const auto request = ReadRequest<InstanceCreate>(json::parse(mistake.body));
   REQUIRE_FALSE(request);
   CHECK(ErrorBody(400, request.error()) == json({{"error", mistake.message},
