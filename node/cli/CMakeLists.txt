@@ -7,6 +7,7 @@ sf_embed(ScriptTexts ${scripts} ${script_paths})
 
 sf_library(sf_cli
   args/completion.cc
+  args/flag_errors.cc
   args/moment.cc
   args/secret_file.cc
   args/typed_words.cc

@@ -10,6 +10,7 @@
 
 #include "node/base/release.h"
 #include "node/cli/args/completion.h"
+#include "node/cli/args/flag_errors.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/command_line.h"
@@ -208,7 +209,7 @@ int Dispatch(const CommandLine& line) {
     return 0;
   }
   const auto done = RunGuarded(line);
-  if (!done) return Report(done.error(), line.verb);
+  if (!done) return Report(InTermsOfFlags(*line.verb, line.arguments, done.error()), line.verb);
   // A full disk is an error. A reader that has closed the pipe is not.
   if (std::fflush(stdout) != 0 && print_error == 0) print_error = errno;
   if (print_error != 0 && print_error != EPIPE) {

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/args/flag_errors.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace sf::cli {
+namespace {
+
+/// Gives the same text for provide_nat and nat, and for user_data and userdata.
+std::string Stem(std::string_view name) {
+  constexpr std::string_view kPrefix = "provide_";
+  if (name.starts_with(kPrefix)) name.remove_prefix(kPrefix.size());
+  std::string stem(name);
+  std::erase_if(stem, [](char one) { return one == '_' || one == '-'; });
+  return stem;
+}
+
+/// Returns the key of the flag that sets `field`.
+std::optional<std::string> FlagFor(const Verb& verb, std::string_view field) {
+  const auto found = std::ranges::find_if(verb.parameters, [field](const Parameter& one) {
+    const std::string& declared = one.field.text();
+    return one.IsFlag() && (declared.empty() ? Stem(one.Key()) == Stem(field) : declared == field);
+  });
+  if (found == verb.parameters.end()) return std::nullopt;
+  return found->Key();
+}
+
+/// Handles the second field in "A requires B" and "A cannot be combined with B".
+std::string WithSecondFlag(const Verb& verb, std::string predicate) {
+  for (const std::string_view phrase : {" requires ", " cannot be combined with "}) {
+    if (!predicate.starts_with(phrase)) continue;
+    const std::string field = predicate.substr(phrase.size(), predicate.find(':') - phrase.size());
+    if (const auto flag = FlagFor(verb, field))
+      predicate.replace(phrase.size(), field.size(), "--" + *flag);
+  }
+  return predicate;
+}
+
+}  // namespace
+
+Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error) {
+  if (error.field.empty() || !error.message.starts_with(error.field + " ")) return error;
+  const std::string predicate = error.message.substr(error.field.size());
+  const auto flag = FlagFor(verb, error.field);
+  if (flag && (given.contains(*flag) || predicate.starts_with(" is missing")))
+    error.message = "--" + *flag + WithSecondFlag(verb, predicate);
+  return error;
+}
+
+}  // namespace sf::cli
