@@ -208,7 +208,7 @@ stage_host() {
 }
 
 # The scripts behind the README's two commands.
-stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py; }
+stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py tests/bench/suites_test.py; }
 
 package_modules=(versions install run cluster database revival)
 stage_package() {

@@ -46,3 +46,10 @@ def cpu_seconds(pid):
     number is made as in clock_getcpuclockid(). /proc only counts in steps of 10 ms, which is too
     coarse for a daemon at rest."""
     return time.clock_gettime(~pid << 3 | 2)
+
+
+def busy_seconds():
+    """The time of all processors of this machine, because the kernel handles packets outside of the programs that
+    send them."""
+    user, nice, system, _, _, irq, softirq = map(int, pathlib.Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / 100
