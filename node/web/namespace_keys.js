@@ -28,7 +28,7 @@ export function keysOf(space, keys, tools) {
       ["Last used", (key) => time(key.last_used_at) || "not recorded"],
       ["", (key) => mayChange && action("Delete", () => removeKey(space, key, tools),
         { class: "quiet danger", "aria-label": `Delete the key ${key.name}` })],
-    ], keys, (key) => key.name, "No keys. Nobody can log in to this namespace."),
+    ], keys, (key) => key.name, "No keys. Users need a key to log in to this namespace."),
     keys.length > 0 && h("p", { class: "hint" }, "Last-used times can lag by up to an hour."));
 }
 
@@ -61,7 +61,7 @@ async function removeKey({ name, keys }, key, { changed, say }) {
   if (!grants) return;
   const consequences = [
     isInUse(key) ? "You are logged in with this key, and will be logged out." : "Anyone using this key will be logged out.",
-    keys.length === 1 && ` This is the last key: nobody can log in to ${name} until its manager adds a new one.`,
+    keys.length === 1 && ` This is the last key: users cannot log in to ${name} until its manager adds a new one.`,
     describeGrants(grants),
   ];
   const done = await confirm("Delete", `the key ${key.name} of ${name}`, consequences,

@@ -90,7 +90,7 @@ export function namespaceActions(space, tools) {
 
 async function create({ changed }) {
   const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
-    "Nobody can log in to it until you add a key"), "Create",
+    "Users cannot log in to it until you add a key"), "Create",
   ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
   if (done) changed("Created the namespace");
 }

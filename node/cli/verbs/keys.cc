@@ -49,7 +49,7 @@ Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*b
   const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
   if (keys != All(given, "keyname")) return {};
   return Confirm(fmt::format(
-      "This is the last key of {}. Nobody can log in to it until an administrator adds a new key.",
+      "This is the last key of {}. Users cannot log in until an administrator adds a new key.",
       Text(given, "namespace")));
 }
 
