@@ -223,7 +223,7 @@ stage_package() {
 # SF_RELEASES: only these commits.
 stage_upgrade() {
   local release
-  for release in ${SF_RELEASES:-ebc1711 11c2b25 5172b2d 11500d1 6629ef9}; do
+  for release in ${SF_RELEASES:-ebc1711 11c2b25 5172b2d 11500d1 6629ef9 57e6b11d}; do
     SF_RELEASE=$release package_tests upgrade
     [ "$release" != ebc1711 ] || { package_script line; continue; }
     export SF_RELEASED=$root/build/released

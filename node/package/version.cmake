@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Names the commit of the sources:
-#   SF_RELEASE          0.5.0+g1a2b3c4, which the programs print
-#   SF_PACKAGE_VERSION  0.5.0+20261225031244.560.g1a2b3c4~debian12
+#   SF_RELEASE          0.6.0+g1a2b3c4, which the programs print
+#   SF_PACKAGE_VERSION  0.6.0+20261225031244.560.g1a2b3c4~debian12
 #   SF_PACKAGE_DATE     the time of the commit, as a Debian changelog has it
 #   SF_BUILT_ON         Debian 12, the system of the build
 # The time of the commit orders packages, because archives and shallow clones cannot count commits. The count
-# orders commits of the same second. Sources without any commit give plain 0.5.0, which sorts lowest.
+# orders commits of the same second. Sources without any commit give plain 0.6.0, which sorts lowest.
 
 function(sf_git variable)
   # Root may build in a user's checkout.

@@ -13,7 +13,7 @@ from machines import check, comes, does, wait_for
 from support.cluster import ROOT
 
 pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
-RELEASE = os.environ.get("SF_RELEASE", "6629ef9")
+RELEASE = os.environ.get("SF_RELEASE", "57e6b11d")
 with_files = pytest.mark.skipif(RELEASE in ("ebc1711", "11c2b25"), reason="this release lacks some kinds of files")
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install"
 QEMU = "pgrep --oldest qemu-system"

@@ -176,7 +176,7 @@ class Released(unittest.TestCase):
 
     def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
         """A member has the digest of its group's request, so one new default in a request would replace them all."""
-        for commit in ("11500d1", "6629ef9"):
+        for commit in ("11500d1", "6629ef9", "57e6b11d"):
             with self.subTest(commit):
                 lab = json.loads((RELEASED / f"{commit}.json").read_text())["lab"]
                 self.assert_unchanged(self.node(f"lab_{commit}"), lab)
