@@ -10,9 +10,7 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
-#include <map>
 #include <string_view>
-#include <vector>
 
 #include "node/base/file.h"
 #include "node/base/json_text.h"
@@ -101,51 +99,62 @@ Result<Architecture> ArchitectureOf(std::FILE* file) {
   return ReadArchitecture(name).value_or(Architecture::kAmd64);
 }
 
-/// Settings that do not come from the backup, by their names.
-using KeptSettings = std::map<std::string, std::string>;
-
-/// The rows about the database itself, such as the hosts of its copies.
-constexpr std::string_view kOwnRows = "name LIKE 'database\\_%'";
-/// A restore must not undo a rotation of the secrets, nor end scheduled backups or notifications.
-constexpr std::string_view kLastingRows =
-    "name IN ('gossip_keys', 'token_secret', 'authority', 'backup_schedule', 'notifications')";
-/// The state of a rotation. That of the backup is out of date.
-constexpr std::string_view kRotationRows = "(name = 'rotation' OR name LIKE '%\\_spare')";
-
-KeptSettings ReadKeptSettings(const Config& config, store::Database& database,
-                              const std::string& cluster_id) {
-  KeptSettings kept;
-  if (const auto known = RecallSecrets(config); known && known->cluster_id == cluster_id) {
-    kept["token_secret"] = known->token_secret;
-    if (config.gossip_key_file.empty()) kept["gossip_keys"] = ToString(known->keys);
+bool KeepsPresentValue(store::InRestore fate, bool is_same_cluster) {
+  using enum store::InRestore;
+  switch (fate) {
+    case kBackup:
+    case kBackupIfFinished: return false;
+    case kClusterOrBackup:
+    case kCluster: return is_same_cluster;
+    case kServer:
+    case kServerOrTrusted: return true;
   }
+  return false;
+}
+
+/// `trusted` is the certificate by which this node verifies the database, or empty.
+bool AcceptsBackupValue(store::InRestore fate, const std::string& value,
+                        const std::string& trusted) {
+  constexpr std::string_view kLastEncryptionStage = "3";
+  using enum store::InRestore;
+  switch (fate) {
+    case kBackup:
+    case kClusterOrBackup: return true;
+    case kBackupIfFinished: return value >= kLastEncryptionStage;
+    case kServerOrTrusted: return !trusted.empty() && value.find(trusted) != std::string::npos;
+    case kCluster:
+    case kServer: return false;
+  }
+  return false;
+}
+
+/// Returns the settings that do not come from the backup of `cluster_id`.
+store::SettingValues ReadKeptSettings(const Config& config, store::Database& database,
+                                      const std::string& cluster_id) {
   // The database may have no tables.
-  const auto rows = database.Query(
-      fmt::format("SELECT name, value FROM cluster WHERE {} OR (({} OR {}) AND EXISTS"
-                  " (SELECT 1 FROM cluster c WHERE c.name = 'id' AND c.value = ?))",
-                  kOwnRows, kLastingRows, kRotationRows),
-      cluster_id);
-  for (const store::Row& row : rows.value_or(std::vector<store::Row>()))
-    kept[row.Text(0)] = row.Text(1);
+  auto kept = database.OnOneConnection<store::SettingValues>(store::ReadAllSettings)
+                  .value_or(store::SettingValues());
+  const bool is_same_cluster = kept.contains("id") && kept.at("id") == cluster_id;
+  std::erase_if(kept, [&](const auto& row) {
+    return !KeepsPresentValue(store::DescribeSetting(row.first).in_restore, is_same_cluster);
+  });
+  if (const auto known = RecallSecrets(config); known && known->cluster_id == cluster_id) {
+    kept.try_emplace("token_secret", known->token_secret);
+    if (config.gossip_key_file.empty()) kept.try_emplace("gossip_keys", ToString(known->keys));
+  }
   return kept;
 }
 
 Result<void> WriteKeptSettings(const Config& config, store::Database& database,
-                               const KeptSettings& kept) {
+                               const store::SettingValues& kept) {
   // An older schema has no room for the rows about the database.
   if (IsOwnDatabase(config)) TRY(store::Migrate(database));
-  // A host without a copy has no file with the database's identity, but can recognise it.
   const std::string trusted = ReadWhole(DatabaseAuthorityPath(config)).value_or("");
+  const auto is_dropped = [&](const store::Setting& setting, const std::string& value) {
+    return !AcceptsBackupValue(setting.in_restore, value, trusted);
+  };
   return database.Transaction<void>([&](store::Session& session) -> Result<void> {
-    TRY(session.Execute(
-        fmt::format("DELETE FROM cluster WHERE {}"
-                    " AND NOT (name = 'database_identity' AND ? AND LOCATE(?, value) > 0)",
-                    kOwnRows),
-        !trusted.empty(), trusted));
-    TRY(session.Execute(fmt::format("DELETE FROM cluster WHERE {}", kRotationRows)));
-    // Without this row, each node stays as it is. With it, a later encryption would be undone.
-    TRY(session.Execute("DELETE FROM cluster WHERE name = ? AND value < '3'",
-                        store::kMeshEncryption));
+    TRY(store::DeleteSettingsIf(session, is_dropped));
     for (const auto& [name, value] : kept)
       TRY(session.Execute("REPLACE INTO cluster (name, value) VALUES (?, ?)", name, value));
     return {};
@@ -208,7 +217,7 @@ Result<BackupHead> RestoreBackup(const Config& config, const std::string& source
   const BackupStream file = TRY(OpenBackup(source));
   BackupHead head = TRY(CheckRestorable(config, file.get()));
   store::Database database(ToPatientOptions(config));
-  const KeptSettings kept = ReadKeptSettings(config, database, head.cluster_id);
+  const store::SettingValues kept = ReadKeptSettings(config, database, head.cluster_id);
   BackupReader reader(file.get());
   TRY(reader.Begin());
   const auto loaded =

@@ -11,14 +11,18 @@ namespace sf::store {
 namespace {
 
 constexpr const char* kForgetStatements[] = {
-    // The first node makes these again, as in a new cluster.
-    "DELETE FROM cluster WHERE name IN ('gossip_keys', 'mesh_encryption', 'saved_at')",
-    "DELETE FROM cluster WHERE name = 'token_secret' OR name LIKE 'database\\_%'",
-    // A recovery drill must not feed the heartbeat of the real cluster.
-    "DELETE FROM cluster WHERE name = 'notifications'", "DELETE FROM join_tokens",
-    "DELETE FROM ports", "DELETE FROM blob_locations", "UPDATE blobs SET inspect_node = ''",
+    "DELETE FROM join_tokens",
+    "DELETE FROM ports",
+    "DELETE FROM blob_locations",
+    "UPDATE blobs SET inspect_node = ''",
     "UPDATE instances SET undo_uuid = '', undo_node = '', undo_until = 0",
     "UPDATE nodes SET state = 'stopped', heartbeat = 0 WHERE state <> 'deleted'"};
+
+Result<void> ForgetSettings(Session& session) {
+  return DeleteSettingsIf(session, [](const Setting& setting, const std::string& /*value*/) {
+    return setting.in_recovery == InRecovery::kDropped;
+  });
+}
 
 /// Leaves the instance without a node, so that it is not deleted with that.
 Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& node,
@@ -63,6 +67,7 @@ Result<bool> HasTables(Database& database) {
 
 Result<std::size_t> ForgetMachines(Store& store) {
   Database& database = store.database;
+  TRY(database.Transaction<void>(ForgetSettings));
   for (const char* const statement : kForgetStatements) TRY(database.Execute(statement));
   for (const Row& row : TRY(database.Query("SELECT DISTINCT instance_uuid FROM snapshots")))
     TRY(store.snapshots.Fail(InstanceId(row.Text(0)), "its node was lost"));

@@ -32,7 +32,7 @@ TEST_CASE("Database move: rows can be copied meanwhile, but neither read nor cha
   REQUIRE(SetTablesAside(store.database));
 
   CHECK(store.nodes.List().error().code == Code::kUnavailable);
-  CHECK(store.cluster.GetOrMake("x", "y").error().code == Code::kUnavailable);
+  CHECK(store.cluster.GetOrMake("saved_at", "y").error().code == Code::kUnavailable);
   CHECK_FALSE(NewAddress(store.database));
   const auto refused = Migrate(store.database);  // as by a node that starts
   REQUIRE_FALSE(refused);

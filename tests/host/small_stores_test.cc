@@ -237,22 +237,23 @@ TEST_CASE("WorkStore: lists builds, deletions, fetches and roles until they end"
 
 TEST_CASE("ClusterStore: concurrent calls that create a setting agree on its value", "[host]") {
   TestStore store;
-  const auto values =
-      Race(8, [&](int i) { return store.cluster.GetOrMake("secret", fmt::format("value {}", i)); });
+  const auto values = Race(8, [&](int i) {
+    return store.cluster.GetOrMake("token_secret", fmt::format("value {}", i));
+  });
   REQUIRE(Succeeded(values) == 8);
   for (const auto& value : values) CHECK(*value == *values[0]);
-  CHECK(store.cluster.GetOrMake("secret", "later").value() == *values[0]);
-  CHECK_FALSE(store.cluster.GetOrMake("long", std::string(4001, 'x')));
+  CHECK(store.cluster.GetOrMake("token_secret", "later").value() == *values[0]);
+  CHECK_FALSE(store.cluster.GetOrMake("authority", std::string(4001, 'x')));
 }
 
 TEST_CASE("ClusterStore: only one of several concurrent calls replaces a setting", "[host]") {
   TestStore store;
-  REQUIRE(store.cluster.GetOrMake("keys", "old"));
-  const auto results =
-      Race(8, [&](int i) { return store.cluster.Replace("keys", "old", fmt::format("{}", i)); });
+  REQUIRE(store.cluster.GetOrMake("gossip_keys", "old"));
+  const auto results = Race(
+      8, [&](int i) { return store.cluster.Replace("gossip_keys", "old", fmt::format("{}", i)); });
   CHECK(Succeeded(results) == 1);
-  CHECK(store.cluster.Get("keys").value() != "old");
-  CHECK(store.cluster.Get("none").error().code == Code::kNotFound);
+  CHECK(store.cluster.Get("gossip_keys").value() != "old");
+  CHECK(store.cluster.Get("saved_at").error().code == Code::kNotFound);
 }
 
 TEST_CASE("ClusterStore: the hosts of the database keep their order", "[host]") {

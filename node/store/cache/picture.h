@@ -24,6 +24,7 @@
 #include "node/store/instances/instance_store.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
+#include "node/store/nodes/settings.h"
 
 namespace sf::store {
 
@@ -62,14 +63,8 @@ struct Tasks {
 };
 
 /// The rows about the cluster as a whole.
-struct ClusterRows {
-  std::string id;
-  std::string key_ring;
-  std::string database_hosts;                       ///< see ClusterStore::DatabaseHosts()
-  std::string database_authority, mesh_encryption;  ///< see cluster_store.h; empty without a row
-  std::string public_ports, database_clients, rotation;  ///< the same
-  std::string saved_at, backup_schedule, notifications;  ///< the same
-  NodeId role_holder;                                    ///< the node that serves the networks
+struct ClusterRows : CachedSettings {
+  NodeId role_holder;  ///< the node that serves the networks
   std::uint64_t role_term = 0;
 
   bool operator==(const ClusterRows&) const = default;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/cache/picture_reader.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <iterator>
 
-#include "node/store/backup_schedule.h"
-#include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/node_store.h"
 
 namespace sf::store {
@@ -32,10 +32,7 @@ constexpr char kChanges[] =
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
     " UNION ALL SELECT 'namespace', name, CAST(changed_at AS CHAR), name FROM namespaces"
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
-    " UNION ALL SELECT 'cluster', name, value, '' FROM cluster"
-    " WHERE name IN ('id', 'gossip_keys', 'database_hosts', 'database_authority', "
-    "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients', 'rotation',"
-    " 'backup_schedule', 'notifications')"
+    " UNION ALL SELECT 'cluster', name, value, '' FROM cluster WHERE name IN ({})"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
     // Changes whenever a group does.
@@ -61,6 +58,15 @@ constexpr char kChanges[] =
     " UNION ALL SELECT 'operation', o.uuid, '', '' FROM agent_operations o"
     " JOIN instances i ON i.uuid = o.instance_uuid"
     " WHERE i.node = ? AND o.state IN ('queued', 'preflight', 'executing')";
+
+/// Returns kChanges with the names of the cached settings.
+std::string MakeChangesQuery() {
+  std::vector<std::string> names;
+  for (const Setting& setting : kSettings) {
+    if (setting.caching.member != nullptr) names.push_back(fmt::format("'{}'", setting.name));
+  }
+  return fmt::format(kChanges, fmt::join(names, ", "));
+}
 
 /// Calls `read` with the keys in groups of three fixed sizes, so that few statements are prepared.
 /// A smaller group repeats its last key.
@@ -94,17 +100,8 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
     return true;
   }
   if (row.Text(0) != "cluster") return false;
-  (row.Text(1) == "id"                 ? cluster.id
-   : row.Text(1) == "gossip_keys"      ? cluster.key_ring
-   : row.Text(1) == kDatabaseAuthority ? cluster.database_authority
-   : row.Text(1) == kMeshEncryption    ? cluster.mesh_encryption
-   : row.Text(1) == kSavedAt           ? cluster.saved_at
-   : row.Text(1) == kBackupSchedule    ? cluster.backup_schedule
-   : row.Text(1) == kNotifications     ? cluster.notifications
-   : row.Text(1) == kPublicPorts       ? cluster.public_ports
-   : row.Text(1) == kDatabaseClients   ? cluster.database_clients
-   : row.Text(1) == kRotation          ? cluster.rotation
-                                       : cluster.database_hosts) = row.Text(2);
+  if (const auto member = DescribeSetting(row.Text(1)).caching.member)
+    cluster.*member = row.Text(2);
   return true;
 }
 
@@ -197,10 +194,11 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
 }
 
 Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
+  static const std::string kQuery = MakeChangesQuery();
   const std::string since = whole ? kLongAgo : read_at_;
   Changes changes;
-  for (const Row& row : TRY(store_.database.Query(kChanges, since, since, since, since, self_,
-                                                  self_, self_, self_, self_))) {
+  for (const Row& row : TRY(store_.database.Query(kQuery, since, since, since, since, self_, self_,
+                                                  self_, self_, self_))) {
     const std::string& kind = row.Text(0);
     if (kind == "now") {
       changes.now = row.Text(2);

@@ -56,12 +56,10 @@ Relation ParseRelation(const json& text) {
 
 Result<void> ParseSections(const json& text, Picture& picture) {
   picture.as_of = text.at("as_of");
-  picture.cluster.mesh_encryption = text.value("mesh_encryption", "");
-  picture.cluster.public_ports = text.value("public_ports", "");
-  picture.cluster.saved_at = text.value("saved_at", "");
-  picture.cluster.backup_schedule = text.value("backup_schedule", "");
-  picture.cluster.notifications = text.value("notifications", "");
-  picture.cluster.database_clients = text.value("database_clients", "");
+  for (const Setting& setting : kSettings) {
+    if (setting.caching.is_saved)
+      picture.cluster.*setting.caching.member = text.value(std::string(setting.name), "");
+  }
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
   picture.trusted_by = ParseRelation(text.at("trusted_by"));
@@ -146,19 +144,18 @@ json SectionsOf(const Picture& picture) {
                              {"expires_at", key.expires_at}});
     }
   }
-  return {{"as_of", picture.as_of},
-          {"mesh_encryption", picture.cluster.mesh_encryption},
-          {"public_ports", picture.cluster.public_ports},
-          {"saved_at", picture.cluster.saved_at},
-          {"backup_schedule", picture.cluster.backup_schedule},
-          {"notifications", picture.cluster.notifications},
-          {"database_clients", picture.cluster.database_clients},
-          {"nodes", Encoded(picture.nodes)},
-          {"groups", Encoded(picture.groups)},
-          {"keys", std::move(keys)},
-          {"lesser_keys", std::move(lesser_keys)},
-          {"trusted_by", RelationToJson(picture.trusted_by)},
-          {"children", RelationToJson(picture.children)}};
+  json sections = {{"as_of", picture.as_of},
+                   {"nodes", Encoded(picture.nodes)},
+                   {"groups", Encoded(picture.groups)},
+                   {"keys", std::move(keys)},
+                   {"lesser_keys", std::move(lesser_keys)},
+                   {"trusted_by", RelationToJson(picture.trusted_by)},
+                   {"children", RelationToJson(picture.children)}};
+  for (const Setting& setting : kSettings) {
+    if (setting.caching.is_saved)
+      sections[std::string(setting.name)] = picture.cluster.*setting.caching.member;
+  }
+  return sections;
 }
 
 template <class Map>

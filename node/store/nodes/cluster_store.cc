@@ -19,55 +19,55 @@ std::string DigestOf(const std::string& secret) { return HexDigest(secret, kDige
 
 }  // namespace
 
-Result<std::string> ClusterStore::GetOrMake(std::string_view name, const std::string& fresh) {
+Result<std::string> ClusterStore::GetOrMake(SettingName name, const std::string& fresh) {
   const auto known = Get(name);
   if (known || known.error().code != Code::kNotFound) return known;
   // If two nodes start a cluster at once, the primary key decides whose value is stored.
   TRY(
       database_.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)"
                         " ON DUPLICATE KEY UPDATE value = value",
-                        name, fresh));
+                        name.value, fresh));
   return Get(name);
 }
 
-Result<std::string> ClusterStore::Get(std::string_view name) const {
-  const auto rows = TRY(database_.Query("SELECT value FROM cluster WHERE name = ?", name));
-  if (rows.empty()) return Fail(Code::kNotFound, "cluster setting {} does not exist", name);
+Result<std::string> ClusterStore::Get(SettingName name) const {
+  const auto rows = TRY(database_.Query("SELECT value FROM cluster WHERE name = ?", name.value));
+  if (rows.empty()) return Fail(Code::kNotFound, "cluster setting {} does not exist", name.value);
   return rows.front().Text(0);
 }
 
-Result<void> ClusterStore::Replace(std::string_view name, const std::string& from,
+Result<void> ClusterStore::Replace(SettingName name, const std::string& from,
                                    const std::string& to) {
-  if (TRY(database_.Execute("UPDATE cluster SET value = ? WHERE name = ? AND value = ?", to, name,
-                            from)) == 0) {
-    return Fail(Code::kConflict, "cluster setting {} was modified concurrently", name);
+  if (TRY(database_.Execute("UPDATE cluster SET value = ? WHERE name = ? AND value = ?", to,
+                            name.value, from)) == 0) {
+    return Fail(Code::kConflict, "cluster setting {} was modified concurrently", name.value);
   }
   return {};
 }
 
-Result<std::string> ClusterStore::GetOrEmpty(std::string_view name) const {
+Result<std::string> ClusterStore::GetOrEmpty(SettingName name) const {
   const auto value = Get(name);
   return !value && value.error().code == Code::kNotFound ? std::string() : value;
 }
 
-Result<void> ClusterStore::Set(std::string_view name, const std::string& value) {
+Result<void> ClusterStore::Set(SettingName name, const std::string& value) {
   TRY(
       database_.Execute("INSERT INTO cluster (name, value) VALUES (?, ?) ON DUPLICATE KEY UPDATE "
                         "value = VALUES(value)",
-                        name, value));
+                        name.value, value));
   return {};
 }
 
-Result<void> ClusterStore::AddToList(std::string_view name, const std::string& entry) {
+Result<void> ClusterStore::AddToList(SettingName name, const std::string& entry) {
   TRY(
       database_.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)"
                         " ON DUPLICATE KEY UPDATE value = IF(FIND_IN_SET(VALUES(value), value) > 0,"
                         " value, CONCAT_WS(',', NULLIF(value, ''), VALUES(value)))",
-                        name, entry));
+                        name.value, entry));
   return {};
 }
 
-Result<void> ClusterStore::RemoveFromList(std::string_view name, const std::string& entry) {
+Result<void> ClusterStore::RemoveFromList(SettingName name, const std::string& entry) {
   return database_.OnOneConnection<void>(
       [&](Session& session) { return store::RemoveFromList(session, name, entry); });
 }
@@ -82,12 +82,29 @@ Result<void> ClusterStore::RemoveDatabaseHost(const std::string& ip) {
   return RemoveFromList(kDatabaseHosts, HostOf(ip));
 }
 
-Result<void> RemoveFromList(Session& session, std::string_view name, const std::string& entry) {
+Result<SettingValues> ReadAllSettings(Session& session) {
+  SettingValues values;
+  for (const Row& row : TRY(session.Query("SELECT name, value FROM cluster")))
+    values[row.Text(0)] = row.Text(1);
+  return values;
+}
+
+Result<void> DeleteSettingsIf(
+    Session& session,
+    const std::function<bool(const Setting&, const std::string& value)>& is_dropped) {
+  for (const auto& [name, value] : TRY(ReadAllSettings(session))) {
+    if (is_dropped(DescribeSetting(name), value))
+      TRY(session.Execute("DELETE FROM cluster WHERE name = ?", name));
+  }
+  return {};
+}
+
+Result<void> RemoveFromList(Session& session, SettingName name, const std::string& entry) {
   TRY(
       session.Execute("UPDATE cluster SET value = TRIM(BOTH ',' FROM"
                       " REPLACE(CONCAT(',', value, ','), CONCAT(',', ?, ','), ','))"
                       " WHERE name = ?",
-                      entry, name));
+                      entry, name.value));
   return {};
 }
 

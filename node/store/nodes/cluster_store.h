@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
+#include <map>
 #include <string>
-#include <string_view>
 
 #include "node/base/id.h"
+#include "node/store/nodes/settings.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {
@@ -31,8 +33,8 @@ inline constexpr const char* kRotation = "rotation";
 /// The setting with notify::Targets. It is empty after `sf-node notify --off`.
 inline constexpr const char* kNotifications = "notifications";
 
-/// The few settings that all nodes share. The first node that needs one stores it, and the others
-/// read it.
+/// The few settings that all nodes share, which kSettings lists. The first node that needs one
+/// stores it, and the others read it.
 ///
 /// Thread: HTTP or worker (blocks).
 class ClusterStore {
@@ -40,17 +42,17 @@ class ClusterStore {
   explicit ClusterStore(Database& database) : database_(database) {}
 
   /// Stores `fresh` as the value of `name` if it has none, and returns the stored value.
-  Result<std::string> GetOrMake(std::string_view name, const std::string& fresh);
+  Result<std::string> GetOrMake(SettingName name, const std::string& fresh);
 
-  Result<std::string> Get(std::string_view name) const;  ///< kNotFound
-  Result<std::string> GetOrEmpty(std::string_view name) const;
-  Result<void> Set(std::string_view name, const std::string& value);
+  Result<std::string> Get(SettingName name) const;  ///< kNotFound
+  Result<std::string> GetOrEmpty(SettingName name) const;
+  Result<void> Set(SettingName name, const std::string& value);
   /// kConflict if the value is no longer `from`.
-  Result<void> Replace(std::string_view name, const std::string& from, const std::string& to);
+  Result<void> Replace(SettingName name, const std::string& from, const std::string& to);
 
   /// These two change a setting that is a list with commas. An entry is in it only once.
-  Result<void> AddToList(std::string_view name, const std::string& entry);
-  Result<void> RemoveFromList(std::string_view name, const std::string& entry);
+  Result<void> AddToList(SettingName name, const std::string& entry);
+  Result<void> RemoveFromList(SettingName name, const std::string& entry);
 
   /// The hosts of a database that `sf-node setup` made, in the order in which nodes use them, as in
   /// an SQL_URL. Empty for other databases.
@@ -62,8 +64,17 @@ class ClusterStore {
   Database& database_;
 };
 
+/// Values by the names of their settings.
+using SettingValues = std::map<std::string, std::string, std::less<>>;
+
+/// Also returns the settings that only a newer release knows.
+Result<SettingValues> ReadAllSettings(Session& session);
+Result<void> DeleteSettingsIf(
+    Session& session,
+    const std::function<bool(const Setting&, const std::string& value)>& is_dropped);
+
 /// These do nothing if it is not there.
-Result<void> RemoveFromList(Session& session, std::string_view name, const std::string& entry);
+Result<void> RemoveFromList(Session& session, SettingName name, const std::string& entry);
 Result<void> RemoveDatabaseHost(Session& session, const std::string& ip);
 
 /// Secrets with which machines join the cluster. Each is valid once, for an hour.

@@ -2,7 +2,7 @@
 #include "node/store/nodes/shared_secrets.h"
 
 #include <algorithm>
-#include <map>
+#include <vector>
 
 #include "node/base/uuid.h"
 #include "node/store/nodes/cluster_store.h"
@@ -10,16 +10,20 @@
 namespace sf::store {
 namespace {
 
-/// Maps the names of the settings to the members of `secrets`.
-std::map<std::string, std::string*> SecretSettings(SharedSecrets& secrets) {
-  return {{"token_secret", &secrets.token_secret.used},
-          {"token_secret_spare", &secrets.token_secret.spare},
-          {"database_password", &secrets.database_password.used},
-          {"database_password_spare", &secrets.database_password.spare},
-          {"database_identity", &secrets.database_identity.used},
-          {"database_identity_spare", &secrets.database_identity.spare},
-          {"authority", &secrets.authority.used},
-          {"authority_spare", &secrets.authority.spare}};
+struct SecretSetting {
+  SettingName name;
+  std::string& value;
+};
+
+std::vector<SecretSetting> SecretSettings(SharedSecrets& secrets) {
+  return {{"token_secret", secrets.token_secret.used},
+          {"token_secret_spare", secrets.token_secret.spare},
+          {"database_password", secrets.database_password.used},
+          {"database_password_spare", secrets.database_password.spare},
+          {"database_identity", secrets.database_identity.used},
+          {"database_identity_spare", secrets.database_identity.spare},
+          {"authority", secrets.authority.used},
+          {"authority_spare", secrets.authority.spare}};
 }
 
 std::string WithoutPrivateKey(const std::string& pem) {
@@ -33,12 +37,9 @@ std::string CertificatesOf(const SharedSecret& secret) {
 }
 
 Result<SharedSecrets> ReadSharedSecrets(Database& database) {
-  SharedSecrets secrets;
-  auto settings = SecretSettings(secrets);
-  settings[kRotation] = &secrets.rotation;
-  for (const Row& row : TRY(database.Query("SELECT name, value FROM cluster"))) {
-    if (settings.contains(row.Text(0))) *settings[row.Text(0)] = row.Text(1);
-  }
+  SettingValues stored = TRY(database.OnOneConnection<SettingValues>(ReadAllSettings));
+  SharedSecrets secrets{.rotation = stored[kRotation]};
+  for (const auto& [name, value] : SecretSettings(secrets)) value = stored[std::string(name.value)];
   return secrets;
 }
 
@@ -50,9 +51,9 @@ Result<void> WriteSharedSecrets(Database& database, SharedSecrets& secrets) {
                             kRotation, secrets.rotation)) == 0)
       return Fail(Code::kConflict, "another sf-node rotate-secrets is already running");
     for (const auto& [name, value] : SecretSettings(secrets)) {
-      TRY(value->empty()
-              ? session.Execute("DELETE FROM cluster WHERE name = ?", name)
-              : session.Execute("REPLACE INTO cluster (name, value) VALUES (?, ?)", name, *value));
+      TRY(value.empty() ? session.Execute("DELETE FROM cluster WHERE name = ?", name.value)
+                        : session.Execute("REPLACE INTO cluster (name, value) VALUES (?, ?)",
+                                          name.value, value));
     }
     if (secrets.database_identity.used.empty()) return {};
     // Nodes that do not verify the database have no such row, and get none.
