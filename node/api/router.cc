@@ -218,7 +218,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
 }
 
 Result<Caller> Router::Identify(Access access, const http::Request& request) const {
-  if (access == Access::kPublic) return Caller{};
+  if (access == Access::kPublic) return Caller::Anonymous();
   // `sf-node members` sends the token if it is older than the socket, or cannot use it.
   if (request.from_root ||
       (request.path == "/members" && auth_.HasLocalToken(request.Header("Authorization"))))

@@ -39,7 +39,7 @@ Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& w
     if (TRY(store.blobs.RequestInspection(BlobId(*blob), self))) wake(self);
     return {};
   }
-  const auto before = FindArtifact(store.artifacts, {owner}, owner, "image", url);
+  const auto before = FindArtifact(store.artifacts, Caller::Within(owner), owner, "image", url);
   const Artifact requested = TRY(store.artifacts.Request(owner, url, /*shared=*/false, self));
   if (!before || requested.version != before->version) wake(self);
   return {};

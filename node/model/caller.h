@@ -5,11 +5,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/base/id.h"
 #include "node/model/artifact.h"
 #include "node/model/namespace.h"
+#include "node/model/scope.h"
 
 namespace sf {
 
@@ -17,7 +19,37 @@ namespace sf {
 /// the objects of others do not exist.
 ///
 /// Each of the rights IsAdmin(), Governs(), Owns() and Manages() includes those after it.
-struct Caller {
+class Caller {
+ public:
+  /// Has not logged in, and owns nothing.
+  static Caller Anonymous() { return Caller(NamespaceId()); }
+  /// A node, or root on its machine. Neither has a stored key.
+  static Caller System(std::string key_name = {}) {
+    Caller caller(kSystemNamespace);
+    caller.key_name = std::move(key_name);
+    return caller;
+  }
+  static Caller WithKey(NamespaceId name_space, const NamespaceKey& key) {
+    Caller caller(std::move(name_space));
+    caller.UseKey(key);
+    return caller;
+  }
+  /// The token of the node `via` names the key, but not its rights.
+  static Caller Forwarded(NodeId via, NamespaceId name_space, std::string key_name,
+                          std::string key_nonce) {
+    Caller caller =
+        WithKey(std::move(name_space),
+                {.name = std::move(key_name), .hash = {}, .nonce = std::move(key_nonce)});
+    caller.via = std::move(via);
+    return caller;
+  }
+  /// Acts for a namespace without its trust and its children. store::Picture::CallerFor() has them.
+  static Caller Within(NamespaceId name_space, NamespaceId parent = {}) {
+    Caller caller(std::move(name_space));
+    caller.parent = std::move(parent);
+    return caller;
+  }
+
   NamespaceId name_space;
   std::string key_name = {};
   NodeId via = {};                        ///< the node that forwarded their call; empty: none
@@ -59,9 +91,9 @@ struct Caller {
   std::optional<NamespaceId> DefaultScope() const {
     return SeesAll() ? std::nullopt : std::optional(name_space);
   }
-  /// The namespaces that they manage. An empty list means all, as in the filters of the store.
-  std::vector<NamespaceId> Managed() const {
-    if (SeesAll()) return {};
+  /// The namespaces that they manage.
+  NamespaceScope Managed() const {
+    if (SeesAll()) return NamespaceScope::All();
     std::vector<NamespaceId> all(trusted_by.begin(), trusted_by.end());
     all.insert(all.end(), children.begin(), children.end());
     all.push_back(name_space);
@@ -69,6 +101,8 @@ struct Caller {
   }
 
  private:
+  explicit Caller(NamespaceId own) : name_space(std::move(own)) {}
+
   bool SeesAll() const { return name_space == kSystemNamespace; }
 };
 

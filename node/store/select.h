@@ -3,6 +3,7 @@
 
 #include <sstream>
 
+#include "node/model/scope.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/records.h"
 #include "node/store/sql/database.h"
@@ -104,6 +105,14 @@ Result<std::vector<Record>> SelectRecords(Database& database, std::string_view t
       [&](Session& session) { return SelectRecords<Record>(session, table, from, values); });
 }
 
+/// SQL for "`column` is in `scope`". Appends the IDs to the statement's `values`.
+template <class Id>
+std::string InScope(std::string_view column, const ScopeOf<Id>& scope,
+                    std::vector<Parameter>& values) {
+  if (scope.is_all()) return "TRUE";
+  return scope.is_none() ? "FALSE" : AnyOf(column, scope.ids(), values);
+}
+
 /// Builds a WHERE condition from a filter.
 struct Where {
   std::string sql = "1";
@@ -116,6 +125,10 @@ struct Where {
     if (!value) return;
     And(condition);
     values.emplace_back(fmt::to_string(*value));
+  }
+  template <class Id>
+  void AndIn(std::string_view column, const ScopeOf<Id>& scope) {
+    And(InScope(column, scope, values));
   }
 };
 

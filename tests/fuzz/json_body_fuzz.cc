@@ -18,9 +18,9 @@ void Try(std::string_view input) {
   // Every accepted body can be printed, and is the same after parsing it again.
   const Result<json> again = api::ParseBody(body->dump());
   SF_CHECK(again && *again == *body);
-  (void)control::ParseInstanceRequest(*body, {.name_space = NamespaceId("system"), .key_name = {}});
-  (void)control::ParseInstanceRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
-  (void)control::ParseNetworkRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
+  (void)control::ParseInstanceRequest(*body, Caller::System());
+  (void)control::ParseInstanceRequest(*body, Caller::Within(NamespaceId("me")));
+  (void)control::ParseNetworkRequest(*body, Caller::Within(NamespaceId("me")));
   for (const auto& [key, value] : body->items()) {
     (void)control::CheckInstanceMetadata(key, value);
     (void)control::CheckMetadata(key, value);

@@ -26,7 +26,7 @@ TEST_CASE("GrantStore: the reaper keeps an ended grant while it leads to a live 
   }
   const auto reap = [&store] { return store.grants.Reap(/*age_s=*/-1, 1000).value(); };
   CHECK(reap() == 0);
-  CHECK(store.grants.FindGrantsOf(store.web, "ann", {})->keys.size() == kLinks);
+  CHECK(store.grants.FindGrantsOf(store.web, "ann", NamespaceScope::All())->keys.size() == kLinks);
   REQUIRE(store.namespaces.Delete(store.web));
   CHECK(reap() == kLinks);
   CHECK(reap() == kLinks);

@@ -70,9 +70,7 @@ bool Auth::HasExpired(const NamespaceKey& key) {
 
 Caller Auth::CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
   uses_.Note(name_space, key, EpochSeconds(std::chrono::system_clock::now()));
-  Caller caller{name_space};
-  caller.UseKey(key);
-  return caller;
+  return Caller::WithKey(name_space, key);
 }
 
 // Ignores a line end after `secret`, which comes from a file. Older releases have stored keys with

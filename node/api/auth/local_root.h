@@ -14,7 +14,7 @@ inline constexpr std::string_view kRootKeyPrefix = "root on ";
 /// Returns the caller on the local socket of `node`: an administrator whose key is named "root on
 /// NODE". A forwarded call carries that name, so the other node knows the caller as well.
 inline Caller RootOn(const NodeId& node) {
-  return {kSystemNamespace, std::string(kRootKeyPrefix) + node.value};
+  return Caller::System(std::string(kRootKeyPrefix) + node.value);
 }
 
 inline bool IsRoot(const Caller& caller) { return caller.key_name.starts_with(kRootKeyPrefix); }

@@ -58,10 +58,10 @@ Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
                   "node token refused: it is {:.1f} s old; check the clocks of {} and {}",
                   static_cast<double>(age) / 1000, claims->at("from").get<std::string>(), self_);
     }
-    Caller caller = {NamespaceId(claims->at("namespace").get<std::string>()),
-                     claims->at("key").get<std::string>(),
-                     NodeId(claims->at("from").get<std::string>())};
-    caller.key_nonce = claims->value("key_nonce", "");  // Older releases send none.
+    Caller caller = Caller::Forwarded(NodeId(claims->at("from").get<std::string>()),
+                                      NamespaceId(claims->at("namespace").get<std::string>()),
+                                      claims->at("key").get<std::string>(),
+                                      claims->value("key_nonce", ""));  // Older releases send none.
     if (const auto first = used_.Use(std::string(token), now); !first) {
       return Fail(Code::kUnauthorized, "node token refused: {}", first.error().message);
     }

@@ -36,9 +36,8 @@ Result<void> PeerBlobs::Read(const NodeId& node, const BlobId& blob, std::uint64
   request.target = fmt::format("/blobs/{}/data", blob);
   HttpDownload download;
   download.url = TRY(ApiUrlOf(*cluster_(), node)) + request.target;
-  download.headers = {
-      {"Authorization", tokens_.Sign(request, Caller{.name_space = kSystemNamespace}, node,
-                                     std::chrono::system_clock::now())}};
+  download.headers = {{"Authorization", tokens_.Sign(request, Caller::System(), node,
+                                                     std::chrono::system_clock::now())}};
   download.trust.authorities = *authorities_();
   download.redirects = 0;
   download.connect_timeout = Forward::kConnectDeadline;

@@ -21,8 +21,8 @@ Result<HealthView> AskOneForHealth(Context& api, const NodeId& node) {
   request.method = "GET";
   request.target = endpoints::kCheckHealth.path;
   const std::string url = TRY(ApiUrlOf(*api.cluster(), node)) + request.target;
-  const std::string token = api.node_tokens.Sign(request, Caller{.name_space = kSystemNamespace},
-                                                 node, std::chrono::system_clock::now());
+  const std::string token =
+      api.node_tokens.Sign(request, Caller::System(), node, std::chrono::system_clock::now());
   const HttpResponse answer = TRY(HttpClient().Request({.url = url,
                                                         .headers = {{"Authorization", token}},
                                                         .trust = {*api.authorities()},

@@ -37,12 +37,13 @@ Result<std::vector<ArtifactView>> List(Context& api, const Call& call, const Art
   auto filter = VisibleTo(call.caller, {.with_users = true});
   const Owners owners = TRY(ListedOwners(call, query));
   if (query.name_space) {
-    filter.visible_to.clear();
-    for (const auto& owner : owners) filter.visible_to.push_back(owner.value_or(NamespaceId()));
-    filter.parent = call.rows.picture->ParentOf(filter.visible_to.front());
+    std::vector<NamespaceId> named;
+    for (const auto& owner : owners) named.push_back(owner.value_or(NamespaceId()));
+    filter.parent = call.rows.picture->ParentOf(named.front());
+    filter.visible_to = std::move(named);
   } else if (!query.children) {
-    std::erase_if(filter.visible_to,
-                  [&](const NamespaceId& one) { return call.caller.children.contains(one); });
+    filter.visible_to.EraseIf(
+        [&](const NamespaceId& one) { return call.caller.children.contains(one); });
   }
   if (query.node) filter.on = NodeId(*query.node);
   return ViewAll(TRY(api.store.artifacts.List(filter)));

@@ -45,7 +45,7 @@ Answer Welcome(Context& api, const Call& call, const Auth::Token& token) {
 Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
   // The local socket needs no token. Its clients log in to learn the nodes.
   if (call.request.from_root && request.key.empty())
-    return Welcome(api, call, {"none", Auth::kTokenLifetime, {kSystemNamespace}});
+    return Welcome(api, call, {"none", Auth::kTokenLifetime, Caller::System()});
   if (request.name_space.empty()) return WrongField("namespace", "is missing");
   if (request.key.empty()) return WrongField("key", "is missing");
   const NamespaceId name_space(request.name_space);

@@ -30,7 +30,8 @@ std::vector<Artifact> ImagesFetchedBefore(Context& context, const Instance& memb
   std::vector<Artifact> images;
   for (const InstanceDisk& disk : member.disks) {
     if (disk.url.empty() || !disk.blob.empty()) continue;
-    auto image = FindArtifact(context.store.artifacts, {owner}, owner, "image", disk.url);
+    auto image =
+        FindArtifact(context.store.artifacts, Caller::Within(owner), owner, "image", disk.url);
     if (image && !image->versions.empty()) images.push_back(*std::move(image));
   }
   return images;
@@ -47,11 +48,11 @@ tl::unexpected<Error> InMember(const json& body, Error error) {
 Result<Instance> ParseMember(const Group& group, const json& request) {
   json body = request;
   body["name"] = MemberName(group, kMaxMembers);  // This is the longest name of a member.
-  return ParseInstanceRequest(body, {group.name_space});
+  return ParseInstanceRequest(body, Caller::Within(group.name_space));
 }
 
 Result<Instance> DescribeMember(Context& context, const Group& group, std::int64_t number) {
-  const Caller owner = context.rows.Last()->WithRelations({group.name_space});
+  const Caller owner = context.rows.Last()->CallerFor(group.name_space);
   json body = group.wanted;
   body["name"] = MemberName(group, number);
   Instance member = TRY(DescribeInstance(context, body, owner));

@@ -79,7 +79,7 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
 
 /// Returns the artifacts that `name_space` may use, in the order in which they get bare names.
 Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space) {
-  const Caller user{.name_space = name_space, .parent = context.rows.Last()->ParentOf(name_space)};
+  const Caller user = Caller::Within(name_space, context.rows.Last()->ParentOf(name_space));
   auto artifacts = TRY(context.store.artifacts.List(
       {.visible_to = {name_space, kSystemNamespace}, .parent = user.parent}));
   std::set<BlobId> shared;
@@ -270,15 +270,18 @@ Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::st
 
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
   std::vector<NamedImage> named = TRY(NameImages(context, name_space));
-  const Caller reader = context.rows.Last()->WithRelations({name_space});
-  store::BlobFilter filter{
-      .of = {name_space}, .or_shared = true, .parent = reader.parent, .reader = name_space};
+  const Caller reader = context.rows.Last()->CallerFor(name_space);
+  std::vector<BlobId> newest;
   for (const NamedImage& image : named) {
-    if (image.view.blob_uuid) filter.among.emplace_back(*image.view.blob_uuid);
+    if (image.view.blob_uuid) newest.emplace_back(*image.view.blob_uuid);
   }
+  const store::BlobFilter filter{.of = {name_space},
+                                 .or_shared = true,
+                                 .parent = reader.parent,
+                                 .reader = name_space,
+                                 .among = std::move(newest)};
   std::map<std::string, StoredBlob> blobs;
-  for (StoredBlob& stored :
-       filter.among.empty() ? std::vector<StoredBlob>() : TRY(context.store.blobs.List(filter))) {
+  for (StoredBlob& stored : TRY(context.store.blobs.List(filter))) {
     std::string uuid = stored.blob.uuid.value;
     blobs.emplace(std::move(uuid), std::move(stored));
   }

@@ -45,7 +45,8 @@ Result<Blob> InspectedBlob(Context& context, const NamespaceId& owner, const Ins
 
 /// A cached copy will do if the source fails, as it does for the build.
 Result<Blob> LastFetched(Context& context, const NamespaceId& owner, const InstanceDisk& disk) {
-  const auto image = FindArtifact(context.store.artifacts, {owner}, owner, "image", disk.url);
+  const auto image =
+      FindArtifact(context.store.artifacts, Caller::Within(owner), owner, "image", disk.url);
   const Blob* const newest =
       image && !image->versions.empty() ? &image->versions.back().blob : nullptr;
   if (newest != nullptr && newest->virtual_size > 0 && FindOnLiveNode(context, disk, newest->uuid))

@@ -128,7 +128,7 @@ Result<std::vector<KeyHistory>> GrantStore::ListKeys(const NamespaceId& name) co
 }
 
 Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::string& key,
-                                           const std::vector<NamespaceId>& among) const {
+                                           const NamespaceScope& among) const {
   return database_.OnOneConnection<KeyGrants>([&](Session& session) -> Result<KeyGrants> {
     KeyGrants grants;
     std::string nonce;
@@ -142,8 +142,7 @@ Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::s
     if (nonce.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
     const Descendants found = TRY(FindDescendants(session, nonce));
     for (const NamespaceId& space : found.namespaces) {
-      if (among.empty() || std::ranges::count(among, space) > 0)
-        TRY(AddLiveGrants(session, space, found.ids, grants));
+      if (among.Contains(space)) TRY(AddLiveGrants(session, space, found.ids, grants));
     }
     return grants;
   });

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/model/namespace.h"
+#include "node/model/scope.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {
@@ -31,10 +32,10 @@ class GrantStore {
 
   Result<std::vector<KeyHistory>> ListKeys(const NamespaceId& name) const;  ///< by name
 
-  /// Returns what `key` has set with any of its secrets, in the namespaces `among`, or in all. It
+  /// Returns what `key` has set with any of its secrets, in the namespaces `among`. It
   /// follows deleted keys, and other namespaces. kNotFound.
   Result<KeyGrants> FindGrantsOf(const NamespaceId& name, const std::string& key,
-                                 const std::vector<NamespaceId>& among) const;
+                                 const NamespaceScope& among) const;
 
   /// Records a use at `time`, unless the last one is recent. Returns the time that is stored.
   Result<std::int64_t> RecordUse(const NamespaceId& name, const std::string& nonce,

@@ -266,12 +266,11 @@ Result<Namespace> NamespaceStore::Find(const NamespaceId& name) const {
   return ToNamespace(rows.front());
 }
 
-Result<std::vector<Namespace>> NamespaceStore::List(const std::vector<NamespaceId>& among) const {
-  std::vector<Parameter> values;
-  std::string where = " WHERE n.state = 'created'";
-  if (!among.empty()) where += " AND " + AnyOf("n.name", among, values);
+Result<std::vector<Namespace>> NamespaceStore::List(const NamespaceScope& among) const {
+  Where where{"n.state = 'created'", {}};
+  where.AndIn("n.name", among);
   const auto rows = TRY(SelectRecords<NamespaceRow>(
-      database_, "n", "namespaces n" + where + " ORDER BY n.name", values));
+      database_, "n", "namespaces n WHERE " + where.sql + " ORDER BY n.name", where.values));
   std::vector<Namespace> spaces;
   spaces.reserve(rows.size());
   for (const NamespaceRow& row : rows) spaces.push_back(ToNamespace(row));

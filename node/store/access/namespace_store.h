@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/model/namespace.h"
+#include "node/model/scope.h"
 #include "node/store/event_store.h"
 #include "node/store/sql/database.h"
 
@@ -30,8 +31,8 @@ class NamespaceStore {
   /// Returns the namespace, and keeps it as it is until the enclosing transaction ends.
   Result<Namespace> Lock(const NamespaceId& name);
   Result<Namespace> Find(const NamespaceId& name) const;  ///< kNotFound; finds just deleted ones
-  /// The namespaces `among` these names, or all; without deleted ones.
-  Result<std::vector<Namespace>> List(const std::vector<NamespaceId>& among = {}) const;
+  /// The namespaces `among` these names, without deleted ones.
+  Result<std::vector<Namespace>> List(const NamespaceScope& among = NamespaceScope::All()) const;
   /// Also deletes its artifacts and its instances in error. kConflict while it has other instances,
   /// networks or children.
   Result<void> Delete(const NamespaceId& name);

@@ -41,7 +41,8 @@ std::vector<const Kept<Instance>*> Picture::List(const InstanceFilter& filter) c
   ForEach(instances, filter.uuid, [&](const Kept<Instance>& instance) {
     if (Fits(filter.name, instance.spec.name) &&
         Fits(filter.name_space, instance.spec.name_space) && Fits(filter.node, instance.node) &&
-        Fits(filter.group, instance.member.group) && IsIn(instance, filter.network)) {
+        Fits(filter.group, instance.member.group) && IsIn(instance, filter.network) &&
+        filter.among.Contains(instance.uuid)) {
       found.push_back(&instance);
     }
   });
@@ -52,7 +53,8 @@ std::vector<const Kept<Instance>*> Picture::List(const InstanceFilter& filter) c
 std::vector<const Kept<Network>*> Picture::List(const NetworkFilter& filter) const {
   std::vector<const Kept<Network>*> found;
   ForEach(networks, filter.uuid, [&](const Kept<Network>& network) {
-    if (Fits(filter.name, network.name) && Fits(filter.name_space, network.name_space)) {
+    if (Fits(filter.name, network.name) && Fits(filter.name_space, network.name_space) &&
+        filter.among.Contains(network.uuid)) {
       found.push_back(&network);
     }
   });
@@ -148,6 +150,10 @@ Caller Picture::WithRelations(Caller caller) const {
   caller.children = caller.has_budget ? family->second : std::set<NamespaceId>();
   caller.parent = ParentOf(caller.name_space);
   return caller;
+}
+
+Caller Picture::CallerFor(const NamespaceId& name_space) const {
+  return WithRelations(Caller::Within(name_space));
 }
 
 }  // namespace sf::store

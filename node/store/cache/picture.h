@@ -125,6 +125,9 @@ struct Picture {
   std::vector<NamespaceId> WithChildren(const NamespaceId& name_space) const;
   /// Returns `caller` with the trust, the parent and the children of their namespace.
   Caller WithRelations(Caller caller) const;
+  /// Returns a caller with all rights of `name_space`, for work that none of its keys has asked
+  /// for.
+  Caller CallerFor(const NamespaceId& name_space) const;
 };
 
 /// Copies the records that a picture has listed.

@@ -25,13 +25,13 @@ Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared)
   });
 }
 
-Result<void> ArtifactStore::RecordDownload(const BlobId& blob,
-                                           const std::vector<NamespaceId>& among, bool is_part) {
+Result<void> ArtifactStore::RecordDownload(const BlobId& blob, const NamespaceScope& among,
+                                           bool is_part) {
   constexpr double kLongestPause = 3600;
   Where where;
   where.And("v.blob_uuid = ?", std::optional(blob));
   where.And("a.live = 1 AND a.source_url LIKE 'sf://%' AND a.source_url NOT LIKE 'sf://blob/%'");
-  if (!among.empty()) where.And(AnyOf("a.namespace", among, where.values));
+  where.AndIn("a.namespace", among);
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     for (const Row& row :
          TRY(session.QueryBound("SELECT DISTINCT a.uuid FROM artifact_versions v JOIN artifacts a"

@@ -19,9 +19,9 @@ namespace {
 using nlohmann::json;
 
 /// SQL for the instances and the references of the blob `b`. `reader`: the namespaces whose
-/// instances are named; empty: all. Others may use the same image.
-std::string UsersOfBlob(const std::vector<NamespaceId>& reader, std::vector<Parameter>& values) {
-  const std::string theirs = reader.empty() ? "1" : AnyOf("i.namespace", reader, values);
+/// instances are named. Others may use the same image.
+std::string UsersOfBlob(const NamespaceScope& reader, std::vector<Parameter>& values) {
+  const std::string theirs = InScope("i.namespace", reader, values);
   return fmt::format(
       "(SELECT GROUP_CONCAT(DISTINCT d.instance_uuid SEPARATOR ' ') FROM instance_disks d"
       " JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
@@ -32,9 +32,10 @@ std::string UsersOfBlob(const std::vector<NamespaceId>& reader, std::vector<Para
 /// A condition on the artifact `a`.
 Where ToCondition(const ArtifactFilter& filter) {
   Where where;
+  if (filter.visible_to.is_none()) where.And("FALSE");
   // In this form, it is a few ranges of the key by_sharing.
-  if (!filter.visible_to.empty()) {
-    std::string owners = AnyOf("a.namespace", filter.visible_to, where.values);
+  if (!filter.visible_to.is_all()) {
+    std::string owners = InScope("a.namespace", filter.visible_to, where.values);
     if (!filter.parent.empty()) {
       owners += " OR (a.namespace = ? AND a.shared_with_children)";
       where.values.emplace_back(filter.parent.value);
@@ -121,16 +122,15 @@ Result<void> RecordCached(Session& session, const std::string& blob_uuid,
 
 }  // namespace
 
-std::string ReferencesToBlob(const std::vector<NamespaceId>& reader,
-                             std::vector<Parameter>& values) {
+std::string ReferencesToBlob(const NamespaceScope& reader, std::vector<Parameter>& values) {
   const auto visible = [&] {
     return " artifact_versions r JOIN artifacts l ON l.uuid = r.artifact_uuid AND (l.shared OR " +
-           (reader.empty() ? "1" : AnyOf("l.namespace", reader, values)) + ")";
+           InScope("l.namespace", reader, values) + ")";
   };
   std::string sql =
       "(SELECT COUNT(*) FROM" + visible() + " WHERE r.blob_uuid = b.uuid AND l.live = 1)";
   sql += " + (SELECT COUNT(*) FROM blob_bases t WHERE t.base_uuid = b.uuid";
-  if (!reader.empty()) sql += " AND t.blob_uuid IN (SELECT r.blob_uuid FROM" + visible() + ")";
+  if (!reader.is_all()) sql += " AND t.blob_uuid IN (SELECT r.blob_uuid FROM" + visible() + ")";
   return sql + ")";
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/model/artifact.h"
 #include "node/model/blob.h"
+#include "node/model/scope.h"
 #include "node/store/event_store.h"
 #include "node/store/sql/database.h"
 
@@ -20,16 +21,16 @@ Result<ArtifactId> EnsureArtifact(Session& session, const NamespaceId& name_spac
                                   std::string_view type, const std::string& url, bool shared);
 
 /// SQL for how often the blob `b` is used by versions of live artifacts, including labels, and by
-/// thin snapshots. Counts only what the namespaces of `reader` see; empty: all. Adds to `values`.
-std::string ReferencesToBlob(const std::vector<NamespaceId>& reader,
-                             std::vector<Parameter>& values);
+/// thin snapshots. Counts only what the namespaces of `reader` see. Adds to `values`.
+std::string ReferencesToBlob(const NamespaceScope& reader, std::vector<Parameter>& values);
 
 /// Returns whether it was live. Its versions stay visible until it is reaped. Blobs that disks of
 /// instances use are kept.
 Result<bool> DeleteArtifact(Session& session, const ArtifactId& id);
 
 struct ArtifactFilter {
-  std::vector<NamespaceId> visible_to = {};  ///< their own and shared ones; empty: all
+  /// Their own and the shared ones. An empty scope does not even see those.
+  NamespaceScope visible_to = NamespaceScope::All();
   NamespaceId parent = {};  ///< with `visible_to`: also those that it shares with its children
   std::optional<ArtifactId> uuid = {};  ///< also a deleted one
   std::optional<std::string> source_url = {};
@@ -107,10 +108,9 @@ class ArtifactStore {
   Result<void> Share(const ArtifactId& id, bool shared);
   Result<void> ShareWithChildren(const ArtifactId& id, bool shared);
 
-  /// Adds an event to the snapshots, uploads and labels with this blob, in the namespaces `among`
-  /// or in all. A download in parts gets only one.
-  Result<void> RecordDownload(const BlobId& blob, const std::vector<NamespaceId>& among,
-                              bool is_part);
+  /// Adds an event to the snapshots, uploads and labels with this blob, in the namespaces `among`.
+  /// A download in parts gets only one.
+  Result<void> RecordDownload(const BlobId& blob, const NamespaceScope& among, bool is_part);
 
   /// Idempotent.
   Result<void> Delete(const ArtifactId& id);

@@ -16,8 +16,9 @@ using nlohmann::json;
 
 Where ToCondition(const BlobFilter& filter) {
   Where condition;
-  if (!filter.of.empty()) {
-    std::string owners = AnyOf("a.namespace", filter.of, condition.values);
+  if (filter.of.is_none()) condition.And("FALSE");
+  if (!filter.of.is_all()) {
+    std::string owners = InScope("a.namespace", filter.of, condition.values);
     if (filter.or_shared) owners += " OR a.shared";
     if (!filter.parent.empty()) {
       owners += " OR (a.namespace = ? AND a.shared_with_children)";
@@ -30,15 +31,15 @@ Where ToCondition(const BlobFilter& filter) {
     condition.sql += fmt::format(
         " OR EXISTS (SELECT 1 FROM agent_operation_blobs r JOIN agent_operations o"
         " ON o.uuid = r.operation_uuid WHERE r.blob_uuid = b.uuid AND {})",
-        AnyOf("o.namespace", filter.of, condition.values));
+        InScope("o.namespace", filter.of, condition.values));
     condition.sql += fmt::format(
         " OR EXISTS (SELECT 1 FROM blob_bases t JOIN artifact_versions v ON v.blob_uuid ="
         " t.blob_uuid JOIN artifacts a ON a.uuid = v.artifact_uuid"
         " WHERE t.base_uuid = b.uuid AND a.live = 1 AND {}))",
-        AnyOf("a.namespace", filter.of, condition.values));
+        InScope("a.namespace", filter.of, condition.values));
   }
   condition.And("b.uuid = ?", filter.uuid);
-  if (!filter.among.empty()) condition.And(AnyOf("b.uuid", filter.among, condition.values));
+  condition.AndIn("b.uuid", filter.among);
   condition.And("b.sha256 = ?", filter.sha256);
   condition.And("b.sha512 = ?", filter.sha512);
   condition.And("EXISTS (SELECT 1 FROM blob_locations h WHERE h.blob_uuid = b.uuid AND h.node = ?)",
@@ -74,9 +75,8 @@ void ChooseHolder(const BlobFilter& filter, const std::vector<Holding>& holdings
   auto chosen = std::ranges::find(holdings, filter.reader, &Holding::name_space);
   if (chosen == holdings.end()) {
     chosen = std::ranges::find_if(holdings, [&](const Holding& one) {
-      return filter.of.empty() || (one.shared && filter.or_shared) ||
-             (one.shared_with_children && one.name_space == filter.parent) ||
-             std::ranges::count(filter.of, one.name_space) > 0;
+      return filter.of.Contains(one.name_space) || (one.shared && filter.or_shared) ||
+             (one.shared_with_children && one.name_space == filter.parent);
     });
   }
   const bool found = chosen != holdings.end();
@@ -84,7 +84,7 @@ void ChooseHolder(const BlobFilter& filter, const std::vector<Holding>& holdings
   // Older releases kept one set of metadata, without its authors.
   const bool may_be_author = chosen == holdings.begin() || (found && chosen->predates_own_metadata);
   if (!may_be_author) stored.metadata = json::object();
-  if (!found || filter.of.empty()) return;
+  if (!found || filter.of.is_all()) return;
   stored.blob.fetched_at = std::max(stored.blob.fetched_at, chosen->since);
   stored.blob.last_used = std::max(stored.blob.fetched_at, chosen->updated_at);
 }
@@ -174,9 +174,7 @@ Result<std::vector<StoredBlob>> BlobStore::List(const BlobFilter& filter) const 
                        " JOIN blobs b ON b.uuid = d.blob_uuid",
                        "ORDER BY d.instance_uuid"))) {
           // Others may use the same image.
-          const bool visible =
-              filter.of.empty() ||
-              std::ranges::find(filter.of, NamespaceId(row.Text(2))) != filter.of.end();
+          const bool visible = filter.of.Contains(NamespaceId(row.Text(2)));
           StoredBlob* const blob = blob_of(row);
           if (visible && blob != nullptr) blob->instances.push_back(row.Text(1));
         }

@@ -11,13 +11,15 @@
 #include <vector>
 
 #include "node/model/blob.h"
+#include "node/model/scope.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {
 
 struct BlobFilter {
-  /// Blobs of the artifacts and agent operations of these namespaces; empty: all.
-  std::vector<NamespaceId> of = {};
+  /// Blobs of the artifacts and agent operations of these namespaces. An empty scope does not even
+  /// get shared ones.
+  NamespaceScope of = NamespaceScope::All();
   bool or_shared = false;   ///< with `of`: also blobs of shared artifacts
   NamespaceId parent = {};  ///< with `of`: also those that it shares with its children
   std::optional<BlobId> uuid = {};
@@ -26,7 +28,7 @@ struct BlobFilter {
   std::optional<NodeId> on = {};  ///< a node that has its file
   /// Selects nothing. If it is set, metadata and times are those that this namespace should see.
   NamespaceId reader = {};
-  std::vector<BlobId> among = {};  ///< empty: all
+  ScopeOf<BlobId> among = ScopeOf<BlobId>::All();
   /// Fills in `instances` and `references`, which reads a row for each of them.
   bool with_users = false;
 };

@@ -56,7 +56,7 @@ Where ToWhere(const InstanceFilter& filter) {
       " AND u.network_uuid = ?)",
       filter.network);
   if (!filter.uuid && !filter.with_deleted) where.And("i.state <> 'deleted'");
-  if (!filter.among.empty()) where.And(AnyOf("i.uuid", filter.among, where.values));
+  where.AndIn("i.uuid", filter.among);
   return where;
 }
 

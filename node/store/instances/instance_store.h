@@ -12,6 +12,7 @@
 #include "node/model/event.h"
 #include "node/model/instance.h"
 #include "node/model/placement.h"
+#include "node/model/scope.h"
 #include "node/store/event_store.h"
 #include "node/store/sql/database.h"
 
@@ -48,7 +49,7 @@ struct InstanceFilter {
   std::optional<NetworkId> network = {};  ///< with an interface in it
   std::optional<GroupId> group = {};
   bool with_deleted = false;
-  std::vector<InstanceId> among = {};  ///< only these; empty: all
+  ScopeOf<InstanceId> among = ScopeOf<InstanceId>::All();
 };
 
 /// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().

@@ -264,7 +264,7 @@ Result<std::vector<Network>> NetworkStore::List(const NetworkFilter& filter) con
   where.And("n.name = ?", filter.name);
   where.And("n.uuid = ?", filter.uuid);
   if (!filter.uuid && !filter.with_deleted) where.And("n.state <> 'deleted'");
-  if (!filter.among.empty()) where.And(AnyOf("n.uuid", filter.among, where.values));
+  where.AndIn("n.uuid", filter.among);
   const std::string from = "networks n WHERE " + where.sql + " ORDER BY n.created_at, n.uuid";
   return database_.OnOneConnection<std::vector<Network>>(
       [&](Session& session) -> Result<std::vector<Network>> {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "node/model/network.h"
+#include "node/model/scope.h"
 #include "node/store/event_store.h"
 #include "node/store/networks/address_pool.h"
 #include "node/store/sql/database.h"
@@ -22,7 +23,7 @@ struct NetworkFilter {
   std::optional<std::string> name = {};
   std::optional<NetworkId> uuid = {};  ///< also a deleted one
   bool with_deleted = false;
-  std::vector<NetworkId> among = {};  ///< only these; empty: all
+  ScopeOf<NetworkId> among = ScopeOf<NetworkId>::All();
 };
 
 /// The networks in MySQL. A UNIQUE key ensures that no two share a VNI.

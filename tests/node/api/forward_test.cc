@@ -23,8 +23,8 @@ std::shared_ptr<const std::string> SystemAuthorities() {
   return std::make_shared<const std::string>();
 }
 
-std::string ForwardRefusal(const ClusterView& view, const char* node, Caller caller = {},
-                           std::ptrdiff_t limit = 1) {
+std::string ForwardRefusal(const ClusterView& view, const char* node,
+                           Caller caller = Caller::Anonymous(), std::ptrdiff_t limit = 1) {
   NodeTokens tokens(NodeId("self"),
                     [] { return std::make_shared<const ClusterKeys>(ClusterKeys(1)); });
   Forward forward(
@@ -75,13 +75,13 @@ TEST_CASE("Forward: a node's API is called by http or https, as it has announced
 }
 
 TEST_CASE("Forward: a forwarded call is not forwarded again") {
-  const Caller passed_on = {NamespaceId("team"), "key", NodeId("c")};
+  const Caller passed_on = Caller::Forwarded(NodeId("c"), NamespaceId("team"), "key", "");
   CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a", passed_on),
              Contains("node c forwarded this request here"));
 }
 
 TEST_CASE("Forward: the number of calls that wait for other nodes is limited") {
-  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a", {}, 0),
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a", Caller::Anonymous(), 0),
              Contains("too many requests"));
 }
 
@@ -109,7 +109,8 @@ TEST_CASE("Forward: a body is passed on, but only if it has the expected length"
       http::Request request;  // destroyed before the body is streamed
       request.method = "GET";
       request.target = "/blobs/u/data";
-      stream = TRY(forward.Stream(NodeId("a"), {request, {}, {}, {}, {}}, expected));
+      stream =
+          TRY(forward.Stream(NodeId("a"), {request, Caller::Anonymous(), {}, {}, {}}, expected));
     }
     std::string got;
     TRY(stream->write([&](std::string_view piece) -> Result<void> {

@@ -20,7 +20,7 @@ NodeTokens Tokens(const char* self, ClusterKeys keys = {Key(1)}) {
 }
 
 const NodeTokens::Time kNow{1'700'000'000s};
-const Caller kCaller = {NamespaceId("team"), "deploy"};
+const Caller kCaller = Caller::WithKey(NamespaceId("team"), {"deploy", "hash", "nonce"});
 
 http::Request NodeCall() {
   http::Request request;

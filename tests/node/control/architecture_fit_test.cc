@@ -16,7 +16,7 @@ using nlohmann::json;
 Result<Instance> Fitted(Architecture architecture, const char* fields) {
   json body = {{"name", "box"}, {"image", "http://images/box.qcow2"}};
   body.update(json::parse(fields));
-  Instance wanted = TRY(ParseInstanceRequest(body, {NamespaceId("team")}));
+  Instance wanted = TRY(ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))));
   TRY(FitToArchitecture(architecture, wanted));
   return wanted;
 }

@@ -21,7 +21,7 @@ Instance Wanted(const std::string& changes) {
                               "network": [{"network_uuid": "front", "float": true}], "delete_after": 3600})");
   body["ssh_key"] = kPublicKey;
   body.update(json::parse(changes));
-  Instance wanted = ParseInstanceRequest(body, {NamespaceId("team")}).value();
+  Instance wanted = ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))).value();
   for (InterfaceSpec& nic : wanted.spec.interfaces) nic.network = NetworkId(nic.network_name);
   return wanted;
 }

@@ -13,7 +13,7 @@ namespace {
 using api::View;
 using nlohmann::json;
 
-const Caller kTeam{NamespaceId("team"), "key"};
+const Caller kTeam = Caller::Within(NamespaceId("team"));
 const std::string kKey =
     "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS7K0XNV5xoz3";
 

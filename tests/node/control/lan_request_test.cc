@@ -18,7 +18,7 @@ Result<Network> ParseLanWith(const json& fields) {
                {"bridge", "br0"},
                {"range", "10.0.0.200-10.0.0.239"}};
   body.update(fields);
-  return ParseNetworkRequest(body, {kSystemNamespace, "key"});
+  return ParseNetworkRequest(body, Caller::System());
 }
 
 std::string StoredLanWith(const json& fields) {

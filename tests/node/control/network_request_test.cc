@@ -14,8 +14,8 @@ namespace {
 using api::View;
 using nlohmann::json;
 
-const Caller kOwner{NamespaceId("team"), "key"};
-const Caller kAdmin{kSystemNamespace, "key"};
+const Caller kOwner = Caller::Within(NamespaceId("team"));
+const Caller kAdmin = Caller::System();
 
 /// What sf-client sends for `network create front 10.0.0.0/24`.
 json NetworkBody() {
