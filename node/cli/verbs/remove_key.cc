@@ -9,6 +9,7 @@
 #include "node/base/text.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/verbs/agent_wait.h"
 #include "node/client/wait.h"
 #include "node/types/endpoints/agent.h"
 #include "node/types/endpoints/ssh_keys.h"
@@ -22,19 +23,19 @@ Result<std::string> KeysToRemove(const std::string& typed) {
   return TRY(ReadSshKey(typed)).text;
 }
 
-/// Returns the files that the agent has changed. The node limits the time of the operation.
+/// Returns the files that the agent has changed.
 Result<std::set<std::string>> AwaitChangedFiles(ApiClient& client, const std::string& uuid) {
-  using enum AgentOperationState;
-  auto operation = TRY(client.Call(endpoints::kGetAgentOperation, {uuid}));
-  const auto has_ended = [&operation](Elapsed /*waited*/) -> Result<bool> {
-    return operation.state == kComplete || operation.state == kError || operation.state == kDeleted;
-  };
-  TRY(Watch(client, endpoints::kGetAgentOperation, {uuid}, operation, has_ended, nullptr,
-            client::kMaxRestart));
-  const auto result = ReadAnswer<CommandResult>(operation.results["0"]).value_or(CommandResult());
+  const auto operation = TRY(client.Call(endpoints::kGetAgentOperation, {uuid}));
+  const auto done = AwaitOperation(client, operation, client::kMaxRestart);
+  if (!done) {
+    // The wait times out only while no node answers, and scripts expect that exit status.
+    const Code code = done.error().code == Code::kNotReady ? Code::kUnavailable : done.error().code;
+    return Fail(code, "the guest may still have the key: {}", done.error().message);
+  }
+  const CommandResult& result = done->result;
   if (result.return_code != 0) {
     return Fail(Code::kConflict, "the guest may still have the key, because its agent failed: {}",
-                operation.error_message.value_or(std::string(Trimmed(result.errors))));
+                Trimmed(result.errors));
   }
   std::set<std::string> files;
   std::istringstream lines(result.output);
