@@ -55,16 +55,6 @@ Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
               kMostMode);
 }
 
-Result<void> CheckAgentIsReady(const Instance& instance) {
-  if (instance.state == InstanceState::kCreated && instance.agent.ready()) return {};
-  const char* const why =
-      instance.spec.has_agent
-          ? ""
-          : "; its config drive does not install an agent, so its image must include one";
-  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
-                                              instance.uuid, instance.agent.state, why));
-}
-
 /// Unlike a put, a write has no clients that expect a 406, or a sticky bit for 644.
 Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
                                        std::vector<std::string>& warnings) {
@@ -95,6 +85,20 @@ Result<AgentOperation> AskAgent(Context& context, const Instance& instance,
 }
 
 }  // namespace
+
+Result<void> CheckAgentIsReady(const Instance& instance) {
+  // The agent's state follows a pause only after a while.
+  const bool is_just_paused = instance.power_state == "paused" && instance.agent.ready();
+  if (instance.state == InstanceState::kCreated && instance.agent.ready() && !is_just_paused)
+    return {};
+  const std::string state = is_just_paused ? "not ready (instance paused)" : instance.agent.state;
+  const char* const why =
+      instance.spec.has_agent
+          ? ""
+          : "; its config drive does not install an agent, so its image must include one";
+  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
+                                              instance.uuid, state, why));
+}
 
 Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
                                     const Instance& instance, const PutFileRequest& wanted) {

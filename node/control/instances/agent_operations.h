@@ -9,6 +9,9 @@
 
 namespace sf::control {
 
+/// Returns kInvalid unless the guest runs, and its agent accepts operations.
+Result<void> CheckAgentIsReady(const Instance& instance);
+
 // A request for the agent of an instance becomes a row, which the instance's node carries out.
 // These functions return kInvalid while the agent is not ready.
 

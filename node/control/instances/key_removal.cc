@@ -171,9 +171,7 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
   WarnOfOwnSettings(request, instance, keys);
   TRY(WarnOfEarlierDisks(context, request, instance));
   TRY(WarnOfOtherObjects(context, request, instance, keys));
-  // A paused guest stays ready, but would never answer.
-  if (instance.state == InstanceState::kCreated && instance.agent.ready() &&
-      instance.power_state != "paused")
+  if (CheckAgentIsReady(instance))
     removal.operation_uuid = TRY(ExecuteInGuest(context, instance, keys.GuestCommand())).uuid.value;
   return removal;
 }
