@@ -152,8 +152,7 @@ bool IsUnknown(const Result<FoundImage>& found) {
 /// In a rebuild, a label without a namespace is the owner's, unless only the caller has one.
 Result<FoundImage> FindOwnersImage(Context& context, const Caller& caller, const NamespaceId& owner,
                                    const std::string& word) {
-  const Caller as_owner = Caller::Within(owner, context.rows.Last()->ParentOf(owner));
-  auto found = FindImage(context, as_owner, owner, word);
+  auto found = FindImage(context, context.rows.Last()->CallerFor(owner), owner, word);
   return IsUnknown(found) ? FindImage(context, caller, owner, word) : found;
 }
 

@@ -269,6 +269,14 @@ class Delegation(SfCommands, ThreeNodes):
                    "instance", "create", "client", "lab", "--namespace", ann.namespace,
                    HOME=self.enterContext(tempfile.TemporaryDirectory()))
 
+    def test_a_parents_rebuild_finds_the_image_that_the_child_would_find(self) -> None:
+        ann, friend = self.invite("ann"), self.make_namespace(f"{self.name}-friend")
+        friend.call("POST", f"{SPACES}/{friend.namespace}/trust", {"external_namespace": ann.namespace})
+        made = ann.wait(ann.create("box", self.add_image(friend, "lab", "16M")["url"])["uuid"], "created")
+        newer = self.add_image(friend, "lab", "24M")
+        rebuilt = ann.wait(self.client.call("POST", f"/instances/{made['uuid']}/rebuild")["uuid"], "created")
+        self.assertEqual(newer["blob_uuid"], rebuilt["disks"][0]["blob_uuid"])
+
     def test_a_child_cannot_pass_an_artifact_off_as_its_parents(self) -> None:
         ann = self.invite("ann")
         ann.call("POST", "/artifacts/upload/x", {"upload_uuid": ann.begin_upload(b"trap"),
