@@ -25,6 +25,7 @@
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
+#include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
 #include "node/types/login.h"
 
@@ -262,12 +263,21 @@ Result<json> DeleteAfterRequest(const Arguments& given) {
   return ToApi(DeadlineRequest{seconds});
 }
 
-/// Only the instance's node learns that an image is a CD, or that another host has the address.
+/// A node answers this from its cache, whereas events come from the database.
+bool MayBeOnLan(ApiClient& client, const InstanceView& instance) {
+  return std::ranges::any_of(instance.interfaces, [&client](const InterfaceView& nic) {
+    const auto network = client.Call(endpoints::kGetNetwork, {nic.network_uuid});
+    return !network || network->bridge;
+  });
+}
+
+/// On a LAN, only the instance's node learns that an image is a CD, or that another host has the
+/// address.
 Result<void> AwaitCreationAndWarn(ApiClient& client, std::string& answer) {
   constexpr std::string_view kPrefix = "warning: ";
   TRY(AwaitCreation(client, answer));
   const auto instance = TRY(ParseAnswer<InstanceView>(answer));
-  if (instance.state != InstanceState::kCreated || instance.interfaces.empty()) return {};
+  if (instance.state != InstanceState::kCreated || !MayBeOnLan(client, instance)) return {};
   const auto events = client.Call(endpoints::kListInstanceEvents, {instance.uuid});
   for (const EventView& event : events.value_or(std::vector<EventView>())) {
     if (event.message.starts_with(kPrefix)) client.WarnOnce(event.message.substr(kPrefix.size()));
