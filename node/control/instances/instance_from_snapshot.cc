@@ -5,12 +5,14 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "images/ssh_keys.h"
 #include "node/base/json_text.h"
 #include "node/base/reference.h"
+#include "node/control/instances/clone_fields.h"
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
@@ -119,25 +121,19 @@ Result<void> AddSshKeys(const std::string& keys, InstanceSpec& spec) {
   return {};
 }
 
-/// A clone gets only what is listed here. User data is left out, because cloud-init would run it
-/// again.
+/// Returns a record that has only the `fields` of `source`.
+template <class Record, class Fields>
+Record CopyFields(const Record& source, const Fields& fields) {
+  Record copy;
+  std::apply([&](auto... field) { ((copy.*field = source.*field), ...); }, fields);
+  return copy;
+}
+
 Instance CopyForClone(const Instance& source) {
   Instance clone;
-  const auto copy = [&](auto... field) { ((clone.spec.*field = source.spec.*field), ...); };
-  using Spec = InstanceSpec;
-  copy(&Spec::name_space, &Spec::cpus, &Spec::memory_mb, &Spec::devices, &Spec::video);
-  copy(&Spec::disks, &Spec::image_names, &Spec::spare_disk_gb);
-  copy(&Spec::architecture, &Spec::new_devices, &Spec::windows, &Spec::hyperv, &Spec::has_hyperv);
-  copy(&Spec::uefi, &Spec::secure_boot, &Spec::nvram_template);
-  copy(&Spec::config_drive, &Spec::side_channels, &Spec::agent, &Spec::has_agent);
-  copy(&Spec::ssh_key, &Spec::password_hash);
-  for (const InterfaceSpec& from : source.spec.interfaces) {
-    InterfaceSpec& nic = clone.spec.interfaces.emplace_back();
-    nic.network_name = from.network_name;
-    nic.network = from.network;
-    nic.with_address = from.with_address;
-    nic.model = from.model;
-  }
+  clone.spec = CopyFields(source.spec, kClonedOfSpec);
+  for (const InterfaceSpec& nic : source.spec.interfaces)
+    clone.spec.interfaces.push_back(CopyFields(nic, kClonedOfInterface));
   clone.disks = source.disks;
   clone.metadata = source.metadata;
   LeaveLabFile(clone);

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <tuple>
+
+#include "node/model/instance.h"
+#include "node/model/interface.h"
+
+// What a clone gets from its source. A test fails until each field is in exactly one list.
+namespace sf::control {
+
+inline constexpr std::tuple kClonedOfSpec = {
+    &InstanceSpec::name_space,     &InstanceSpec::cpus,          &InstanceSpec::memory_mb,
+    &InstanceSpec::devices,        &InstanceSpec::video,         &InstanceSpec::disks,
+    &InstanceSpec::image_names,    &InstanceSpec::spare_disk_gb, &InstanceSpec::architecture,
+    &InstanceSpec::new_devices,    &InstanceSpec::windows,       &InstanceSpec::hyperv,
+    &InstanceSpec::has_hyperv,     &InstanceSpec::uefi,          &InstanceSpec::secure_boot,
+    &InstanceSpec::nvram_template, &InstanceSpec::config_drive,  &InstanceSpec::side_channels,
+    &InstanceSpec::agent,          &InstanceSpec::has_agent,     &InstanceSpec::ssh_key,
+    &InstanceSpec::password_hash};
+
+inline constexpr std::tuple kNotClonedOfSpec = {
+    &InstanceSpec::user_data,   // cloud-init would run it again.
+    &InstanceSpec::interfaces,  // Each is copied by kClonedOfInterface.
+    // The clone has its own request.
+    &InstanceSpec::name, &InstanceSpec::lifetime_s, &InstanceSpec::placed_on, &InstanceSpec::ports,
+    // MakeInstance() derives the history.
+    &InstanceSpec::replaces, &InstanceSpec::lineage, &InstanceSpec::guest_id,
+    &InstanceSpec::restored, &InstanceSpec::keeps_old_disks, &InstanceSpec::created_stopped};
+
+inline constexpr std::tuple kClonedOfInterface = {
+    &InterfaceSpec::network_name, &InterfaceSpec::network, &InterfaceSpec::with_address,
+    &InterfaceSpec::model};
+
+/// The source still has these addresses and ports.
+inline constexpr std::tuple kNotClonedOfInterface = {
+    &InterfaceSpec::address, &InterfaceSpec::mac, &InterfaceSpec::floating,
+    &InterfaceSpec::open_ports, &InterfaceSpec::published};
+
+}  // namespace sf::control
