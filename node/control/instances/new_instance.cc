@@ -105,8 +105,26 @@ Result<void> AddOriginEvent(Context& context, const NewInstance& request, const 
 
 }  // namespace
 
+Result<void> CheckKindOf(const NewInstance& request) {
+  const bool from_images = std::holds_alternative<FromImages>(request.origin);
+  const bool from_snapshot = std::holds_alternative<FromSnapshot>(request.origin);
+  const bool is_new_guest = std::holds_alternative<NewGuest>(request.identity);
+  const bool replaces = request.predecessor.has_value();
+
+  const bool is_create = from_images && is_new_guest && !replaces;
+  const bool is_rebuild = from_images && is_new_guest && replaces;
+  const bool is_clone = from_snapshot && is_new_guest && !replaces;
+  const bool is_restore = from_snapshot && !is_new_guest;
+  const bool is_undo = !from_images && !from_snapshot && !is_new_guest && replaces;
+  if (is_create || (!request.group && (is_rebuild || is_clone || is_restore || is_undo))) return {};
+  return Fail(Code::kInternal,
+              "instance {}: unsupported combination of origin, identity, predecessor and group",
+              request.wanted.spec.name);
+}
+
 Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request,
                                     Warnings& warnings) {
+  TRY(CheckKindOf(request));
   Instance row = RowFor(request);
   std::optional<Replacement> replacement;
   // A plain create ends nothing, and leaves its images to its node.

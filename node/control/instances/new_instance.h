@@ -12,7 +12,7 @@
 #include "node/model/snapshot.h"
 #include "node/types/change.h"
 
-// MakeInstance() makes every instance. These are the kinds of request:
+// MakeInstance() makes every instance. It refuses any request but these kinds:
 //
 //                            origin            identity   predecessor
 //   create, group member     FromImages        NewGuest   no
@@ -69,6 +69,10 @@ struct PlacedInstance {
   Placement placement;
   std::string password;  ///< It is set if the request asked for one. Nobody can read it again.
 };
+
+/// Returns kInternal if the table above lacks the request. The steps that follow would silently
+/// ignore a part of it.
+Result<void> CheckKindOf(const NewInstance& request);
 
 /// Checks the request, ranks the nodes, and records the instance. The chosen node builds it later.
 /// From a snapshot and without a predecessor, call it within Together().
