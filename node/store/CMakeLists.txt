@@ -64,3 +64,7 @@ sf_library(sf_store
   networks/lan_rules.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)
+
+add_custom_target(schema
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/print-schema > ${CMAKE_CURRENT_SOURCE_DIR}/schema.sql
+  VERBATIM)
