@@ -191,7 +191,7 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
     if (!LooksLikeDisk(part)) continue;
     const bool is_iso = LooksLikeIso(part);
     (is_iso ? isos : disks).push_back(names.back());
-    if (!is_iso || disks.empty()) TRY(ReplaceFile(part, destination));
+    if (!is_iso || disks.empty()) TRY(ReplaceFile(part, destination, Durability::kOrdinary));
   }
   // An empty disk or a floppy has no system, so the ISO beside it is an installer.
   constexpr std::uintmax_t kSmallestSystem = 3 << 20;

@@ -188,7 +188,7 @@ Result<DiskImage> MakeQcow2(const std::filesystem::path& source,
   if (disk != source) std::filesystem::remove(source, ignored);  // halves the space needed
   image.changed = disk != source || image.format != DiskFormat::kQcow2;
   if (image.format == DiskFormat::kQcow2) {
-    TRY(ReplaceFile(disk, destination));
+    TRY(ReplaceFile(disk, destination, Durability::kOrdinary));
     return image;
   }
   if (image.data_bytes > limits.max_unpacked_bytes) {

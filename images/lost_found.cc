@@ -78,9 +78,11 @@ LostEntry ReadEntry(const fs::path& folder) {
   return entry;
 }
 
-/// Does nothing if `from` is missing, or `to` is there.
+/// Does nothing if `from` is missing, or `to` is there. Afterwards, `from` may be deleted.
 Result<void> LinkIfNeeded(const fs::path& from, const fs::path& to) {
-  return Exists(from) && !Exists(to) ? LinkOrCopy(from, to) : Result<void>();
+  if (!Exists(from) || Exists(to)) return {};
+  TRY(LinkOrCopy(from, to));
+  return FlushToDisk(to);
 }
 
 /// Returns the cached images below the disks in `folder`, each followed by its sidecar.
@@ -183,7 +185,7 @@ Result<LostEntry> LostFound::Add(const fs::path& folder, const std::string& obje
     }
   }
   TestPoint("lost_found", "record");
-  TRY(ReplaceFile(folder, place));
+  TRY(ReplaceFile(folder, place, Durability::kLasting));
   return ReadEntry(place);
 }
 
@@ -211,9 +213,9 @@ Result<void> LostFound::MoveOut(const LostEntry& entry, const fs::path& home) co
   for (const fs::path& file : ImageFilesBelow(folder)) {
     TRY(LinkIfNeeded(folder / kBases / file.filename(), file));
   }
-  TRY(ReplaceFile(folder, home));
+  TRY(ReplaceFile(folder, home, Durability::kLasting));
   TestPoint("lost_found", "move_out");
-  return TRY(File::OpenForReading(home.parent_path())).Sync();
+  return {};
 }
 
 Result<void> LostFound::HandOver(const std::string& old, const std::string& heir) const {
@@ -257,7 +259,7 @@ Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path&
     return Fail(Code::kInternal, "cannot write {}: {}", to.string(), error.message());
   };
   auto written = write();
-  if (written) return ReplaceFile(partial, to);
+  if (written) return ReplaceFile(partial, to, Durability::kLasting);
   (void)RemoveAll(partial);
   return written;
 }

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "images/qcow2.h"
-#include "images/write_out.h"
 #include "node/base/number.h"
 #include "node/base/pause.h"
 
@@ -169,9 +167,7 @@ Result<void> Transfer::OnBytes(std::string_view bytes) {
   const std::uint64_t most = total_ > 0 ? total_ : limits_.max_bytes;
   TRY(EnsureRoomUpTo(received_ + bytes.size(), most, granted_, limits_.room));
   if (!sha256_.valid()) TRY(BeginReaders());
-  if (received_ == 0) is_kept_ = IsQcow2(bytes);
   TRY(file_.WriteAt(received_, bytes));
-  if (is_kept_) BeginWriteOut(file_, received_, received_ + bytes.size());
   received_ += bytes.size();
   growing_->Reach(received_);
   Report(/*now=*/false);

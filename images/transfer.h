@@ -96,7 +96,6 @@ class Transfer {
   std::uint64_t total_ = 0;    ///< as the server states it; 0: unknown
   Validators validators_;      ///< of the current body
   bool not_modified_ = false;
-  bool is_kept_ = false;  ///< probably; other formats are converted
   std::optional<Error> refusal_;
   std::chrono::steady_clock::time_point reported_;
 };

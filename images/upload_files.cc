@@ -5,7 +5,6 @@
 #include <system_error>
 #include <utility>
 
-#include "images/write_out.h"
 #include "node/base/file.h"
 
 namespace sf::images {
@@ -96,7 +95,6 @@ Result<std::uint64_t> UploadFiles::Append(
       TRY(CheckRoom(uuid, size, piece.size(), kept_free));
       if (may_grow) TRY(may_grow(size + piece.size()));
       TRY(file.WriteAt(size, piece));
-      BeginWriteOut(file, size, size + piece.size());
       if (running.digested == size) {
         running.digest.Update(piece);
         running.digested += piece.size();

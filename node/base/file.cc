@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <system_error>
+#include <utility>
 
 namespace sf {
 namespace {
@@ -17,8 +18,23 @@ namespace {
 Result<void> SyncDirectory(const std::filesystem::path& directory) {
   const std::filesystem::path path = directory.empty() ? "." : directory;
   const FileDescriptor opened(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return FailErrno("write", path);
-  return {};
+  // Some network file systems cannot flush a directory, and say so by EINVAL.
+  if (opened.get() >= 0 && (::fsync(opened.get()) == 0 || errno == EINVAL)) return {};
+  return FailErrno("write", path);
+}
+
+/// A file that has vanished meanwhile needs no flush.
+Result<void> SyncContent(const std::filesystem::path& path) {
+  std::error_code gone;
+  const auto status = std::filesystem::symlink_status(path, gone);
+  if (std::filesystem::is_directory(status)) {
+    for (const auto& entry : ListFolder(path)) TRY(SyncContent(entry));
+    return SyncDirectory(path);
+  }
+  if (!std::filesystem::is_regular_file(status)) return {};
+  auto file = File::OpenForReading(path);
+  if (!file && file.error().code == Code::kNotFound) return {};
+  return TRY(std::move(file)).Sync();
 }
 
 }  // namespace
@@ -71,6 +87,7 @@ Result<std::string> File::ReadAt(std::uint64_t offset, std::size_t count) const 
 }
 
 Result<void> File::WriteAt(std::uint64_t offset, std::string_view bytes) {
+  const std::uint64_t begin = offset;
   while (!bytes.empty()) {
     const ssize_t put =
         ::pwrite(descriptor(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
@@ -79,6 +96,21 @@ Result<void> File::WriteAt(std::uint64_t offset, std::string_view bytes) {
     bytes.remove_prefix(static_cast<std::size_t>(put));
     offset += static_cast<std::uint64_t>(put);
   }
+  return LimitUnwritten(begin, offset);
+}
+
+// At each step of the offset, this waits for the previous step and starts the last one. So at most
+// two steps are unwritten, also if the file has holes, or is opened anew for each piece.
+Result<void> File::LimitUnwritten(std::uint64_t begin, std::uint64_t end) {
+  constexpr std::uint64_t kStepBytes = 4 << 20;
+  const std::uint64_t previous = std::exchange(last_write_end_, end).value_or(begin);
+  if (previous / kStepBytes == end / kStepBytes) return {};
+#ifdef __linux__
+  // The kernel reports a failed write only once, so Sync() would not repeat it.
+  const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+  if (::sync_file_range(descriptor(), 0, 0, flags) != 0 && errno != ENOSYS && errno != ESPIPE)
+    return FailErrno("write", path_);
+#endif
   return {};
 }
 
@@ -142,7 +174,7 @@ Result<void> WriteWhole(const std::filesystem::path& path,
     File file = TRY(File::Create(partial, readable));
     TRY(fill(file));
     if (durability == Durability::kLasting) TRY(file.Sync());
-    return ReplaceFile(partial, path);
+    return ReplaceFile(partial, path, Durability::kOrdinary);
   };
   Result<void> written = write();
   if (!written) {
@@ -158,17 +190,21 @@ Result<void> WriteWhole(const std::filesystem::path& path, std::string_view byte
   return WriteWhole(path, write, readable, durability);
 }
 
-Result<void> ReplaceFile(const std::filesystem::path& from, const std::filesystem::path& to) {
+Result<void> FlushToDisk(const std::filesystem::path& path) {
+  TRY(SyncContent(path));
+  return SyncDirectory(path.parent_path());
+}
+
+Result<void> ReplaceFile(const std::filesystem::path& from, const std::filesystem::path& to,
+                         Durability durability) {
+  if (durability == Durability::kLasting) TRY(SyncContent(from));
   if (::rename(from.c_str(), to.c_str()) != 0) return FailErrno("rename a file to", to);
-  return {};
+  return durability == Durability::kLasting ? SyncDirectory(to.parent_path()) : Result<void>();
 }
 
 Result<void> PublishFile(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (::chmod(from.c_str(), 0644) != 0) return FailErrno("chmod", from);
-  File file = TRY(File::OpenForReading(from));
-  TRY(file.Sync());
-  TRY(ReplaceFile(from, to));
-  return SyncDirectory(to.parent_path());
+  return ReplaceFile(from, to, Durability::kLasting);
 }
 
 bool Exists(const std::filesystem::path& path) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,8 @@ class File {
   Result<std::uint64_t> Size() const;
   /// Up to `count` bytes at `offset`; fewer only where the file ends.
   Result<std::string> ReadAt(std::uint64_t offset, std::size_t count) const;
+  /// On Linux, this keeps pace with the disk. Otherwise, a large file would pile up in memory, and
+  /// each flush on that disk, such as a commit of the database, would wait for it.
   Result<void> WriteAt(std::uint64_t offset, std::string_view bytes);
   Result<void> Resize(std::uint64_t size);
   Result<void> Sync();
@@ -46,8 +49,11 @@ class File {
   File(int descriptor, std::filesystem::path path)
       : descriptor_(descriptor), path_(std::move(path)) {}
 
+  Result<void> LimitUnwritten(std::uint64_t begin, std::uint64_t end);
+
   FileDescriptor descriptor_;
   std::filesystem::path path_;
+  std::optional<std::uint64_t> last_write_end_;
 };
 
 /// The Error for errno: "cannot <verb> <path>: <reason>".
@@ -69,8 +75,13 @@ Result<void> WriteWhole(const std::filesystem::path& path,
 Result<void> WriteWhole(const std::filesystem::path& path, std::string_view bytes,
                         Readable readable, Durability durability);
 
-/// Replaces `to` by the file `from`. Readers see one or the other.
-Result<void> ReplaceFile(const std::filesystem::path& from, const std::filesystem::path& to);
+/// Makes a file, or a directory with all its content, survive a power failure under its name. Links
+/// are not followed.
+Result<void> FlushToDisk(const std::filesystem::path& path);
+
+/// Replaces `to` by the file or directory `from`. Readers see one or the other.
+Result<void> ReplaceFile(const std::filesystem::path& from, const std::filesystem::path& to,
+                         Durability durability);
 
 /// ReplaceFile() for a file that another program may have made: readable by all, and lasting.
 Result<void> PublishFile(const std::filesystem::path& from, const std::filesystem::path& to);

@@ -153,7 +153,7 @@ std::string LoginFile::AuthoritiesPath(const std::string& authorities) const {
 
 Result<std::string> LoginFile::SaveAuthorities(const std::string& authorities) const {
   std::string file = AuthoritiesPath(authorities);
-  TRY(WriteWhole(file, authorities, Readable::kByAll, Durability::kOrdinary));
+  TRY(WriteWhole(file, authorities, Readable::kByAll, Durability::kLasting));
   return file;
 }
 
@@ -182,7 +182,7 @@ Result<void> LoginFile::Save() const {
   json file = others_;
   file.update(present_);
   if (logins_.size() > logins_.count(NameOf(present_))) file["logins"] = logins_;
-  return WriteWhole(target_, file.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary);
+  return WriteWhole(target_, file.dump(2) + "\n", Readable::kByOwner, Durability::kLasting);
 }
 
 }  // namespace sf::client

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "node/base/file.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/process/child_process.h"
@@ -32,6 +33,7 @@ Result<void> CheckCanChangeServices() {
 Result<void> ChangeUnit(const std::string& unit, UnitAction action) {
   const bool stop = action == UnitAction::kStop;
   TRY(Systemctl(stop ? "disable" : "enable", unit));
+  TRY(FlushToDisk("/etc/systemd/system"));  // systemctl does not flush its links.
   const auto done = Systemctl(stop                           ? "stop"
                               : action == UnitAction::kStart ? "start"
                                                              : "restart",

@@ -112,7 +112,7 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
   if (!config.api_tls_cert.empty()) settings["cacert"] = config.api_tls_ca;
   const ActingAs acting(*user);
   if (!acting) return Fail(Code::kInternal, "cannot switch to user {}", user->pw_name);
-  TRY(WriteWhole(path, settings.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary));
+  TRY(WriteWhole(path, settings.dump(2) + "\n", Readable::kByOwner, Durability::kLasting));
   return fmt::format("Saved the API address and a key for sf in {}", path.string());
 }
 

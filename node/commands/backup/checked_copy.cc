@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "images/digest.h"
-#include "images/write_out.h"
 
 namespace sf {
 
@@ -29,7 +28,6 @@ Result<void> CopyChecked(const FileSource& source, const std::string& sha256,
     std::uint64_t done = 0;
     const http::ByteSink append = [&](std::string_view piece) -> Result<void> {
       TRY(file.WriteAt(done, piece));
-      images::BeginWriteOut(file, done, done + piece.size());
       digest.Update(piece);
       done += piece.size();
       return {};

@@ -92,9 +92,7 @@ Result<fs::path> BackupFolder::Finish(const BackupHead& head, bool by_timer) con
   std::string name =
       fmt::format("{:.8}-{}{}.backup", head.cluster_id, by_timer ? "timer-" : "", head.taken_at);
   std::erase(name, ':');  // rsync and scp would take the name for a host.
-  TRY(ReplaceFile(Unfinished(), root_ / name));
-  File folder = TRY(File::OpenForReading(root_ / "."));
-  TRY(folder.Sync());
+  TRY(ReplaceFile(Unfinished(), root_ / name, Durability::kLasting));
   return root_ / name;
 }
 

@@ -92,9 +92,7 @@ Result<void> WriteIdentity(const std::string& text) {
   const std::string next = std::string(kDatabaseIdentity) + ".new";
   TRY(WriteWhole(next, text, Readable::kByOwner, Durability::kOrdinary));
   TRY(GiveToService(next));
-  TRY(RunChild({"sync", next}, {}));
-  TRY(ReplaceFile(next, kDatabaseIdentity));
-  TRY(RunChild({"sync", fs::path(next).parent_path()}, {}));
+  TRY(ReplaceFile(next, kDatabaseIdentity, Durability::kLasting));
   return RemoveAll(kNextDatabaseIdentity);
 }
 
@@ -122,7 +120,7 @@ Result<void> Install(const Config& config) {
                 "cannot create the database (package mariadb-server-core): {}",
                 installed.error().message);
   }
-  return ReplaceFile(partial, FolderOf(config));
+  return ReplaceFile(partial, FolderOf(config), Durability::kLasting);
 }
 
 /// Returns whether the settings have changed.
@@ -236,11 +234,13 @@ Result<void> CopyDatabase(const Config& config, store::Store& store) {
                 2 * kSmallestCopyBytes >> 20);
   }
   std::error_code error;
-  if (!fs::create_directory(FolderOf(config), error)) {
+  fs::create_directory(FolderOf(config), error);  // An interrupted attempt leaves an empty one.
+  if (error || !ListFolder(FolderOf(config)).empty()) {
     return Fail(Code::kConflict, "{} {}", FolderOf(config).string(),
                 error ? "cannot be created: " + error.message() : "already exists: remove it");
   }
   TRY(GiveToService(FolderOf(config)));
+  TRY(FlushToDisk(FolderOf(config)));
   TRY(WriteIdentity(TRY(store.cluster.Get(kIdentitySetting))));
   TRY(WriteWhole(kDatabaseSettings,
                  SettingsText(config) + ReplicationText(config.node_ip, LocalCopy::kWeightOfOthers),

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "images/digest.h"
-#include "images/write_out.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 
@@ -102,7 +101,6 @@ Result<void> BlobCopier::CopyFrom(const BlobLocation& holder, const BlobId& blob
       holder.node, blob, total,
       [&](std::string_view bytes) -> Result<void> {
         TRY(file.WriteAt(done, bytes));
-        images::BeginWriteOut(file, done, done + bytes.size());
         digest.Update(bytes);
         done += bytes.size();
         arriving->growing.Reach(done);

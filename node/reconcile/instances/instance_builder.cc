@@ -33,12 +33,10 @@ using compute::InstanceFiles;
 
 constexpr int kPortAttempts = 3;
 
-/// A guest syncs only the disks that it writes to. Other files would be empty after a power cut.
-Result<void> SyncFiles(const InstanceFiles& files) {
-  for (const auto& path : ListFolder(files.folder())) {
-    if (path.extension() != ".sock") TRY(TRY(File::OpenForReading(path)).Sync());
-  }
-  return {};
+/// A guest flushes only the disks that it writes to. Other files would be empty after a power cut.
+Result<void> FlushFiles(const InstanceId& id, const InstanceFiles& files) {
+  if (compute::HasTpmState(id)) TRY(FlushToDisk(compute::TpmStateFile(id, files)));
+  return FlushToDisk(files.folder());
 }
 
 /// Disks and config drives may contain secrets of the guest. libvirt gives them to QEMU's user when
@@ -96,6 +94,8 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   const bool used = disposal_.IsUsed(id);
   auto made = images ? MakeAndStart(instance, *images, steps)
                      : Result<void>(tl::unexpected(images.error()));
+  // The guest boots meanwhile, but the row must not say `created` before its files are safe.
+  if (made) made = steps.Run("flush", [&] { return FlushFiles(id, FilesOf(id)); });
   if (!made && made.error().code == Code::kUnavailable) return made;
   if (!made) return OnFailedBuild(instance, used, made.error(), steps);
 
@@ -115,8 +115,7 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   if (!done && done.error().code == Code::kConflict) return {};
   if (!done) return done;
   log::Info("instance created instance={} seconds={:.3f}", id, steps.seconds());
-  TRY(disposal_.NoteName(instance));
-  return SyncFiles(FilesOf(id));
+  return disposal_.NoteName(instance);
 }
 
 Result<void> InstanceBuilder::OnFailedBuild(const Instance& instance, bool was_used,
@@ -431,7 +430,8 @@ Result<void> InstanceBuilder::Plug(const InstanceId& id) {
   const std::string xml = TRY(compute::DomainXml(domain, templates_));
   TRY(steps.Run("files", [&]() -> Result<void> {
     TRY(WriteWhole(FilesOf(id).domain_xml(), xml, Readable::kByAll, Durability::kOrdinary));
-    return instance.spec.has_config_drive() ? WriteConfigDrive(instance, nics) : Result<void>();
+    if (instance.spec.has_config_drive()) TRY(WriteConfigDrive(instance, nics));
+    return FlushFiles(id, FilesOf(id));
   }));
   for (const Nic& nic : nics) {
     if (nic.interface.state != "initial") continue;

@@ -52,6 +52,18 @@ TEST_CASE("File: a written file can be read back, and has the right mode") {
   CHECK(folder.Count() == 1);
 }
 
+TEST_CASE("File: flushing a directory follows no link, and waits for no pipe") {
+  const Folder folder;
+  fs::create_directories(folder / "from/inner");
+  REQUIRE(Write(folder / "from/inner/file", "kept"));
+  fs::create_directory_symlink("..", folder / "from/loop");
+  fs::create_symlink("missing", folder / "from/dangling");
+  REQUIRE(::mkfifo((folder / "from/pipe").c_str(), 0600) == 0);
+  CHECK(FlushToDisk(folder / "from"));
+  REQUIRE(ReplaceFile(folder / "from", folder / "to", Durability::kLasting));
+  CHECK(ReadWhole(folder / "to/inner/file").value() == "kept");
+}
+
 TEST_CASE("File: if writing fails, the old file stays") {
   const Folder folder;
   REQUIRE(Write(folder / "file", "old"));
