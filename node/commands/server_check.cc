@@ -56,7 +56,7 @@ void NoteCowDisks(const Config& config, std::vector<Finding>& findings) {
        fmt::format("these disks are missing the NOCOW attribute and can become unreadable: {}",
                    fmt::join(disks, " ")),
        "stop the instance, and run for each FILE: cp -p --reflink=never FILE FILE.new && sync "
-       "FILE.new && mv FILE.new FILE"});
+       "--data FILE.new && mv FILE.new FILE"});
 }
 
 /// Looks through partitions, LVM and RAID.
