@@ -34,8 +34,8 @@ Result<std::filesystem::path> ProcessOf(const std::string& unit) {
 bool HasOldGaleraOptions() {
   const auto process = ProcessOf("sf-database");
   const std::string command = process ? ReadWhole(*process / "cmdline").value_or("") : "";
-  return command.find("--wsrep-") != std::string::npos &&
-         command.find(kRequiredGaleraOptions) == std::string::npos;
+  const auto has = [&](const char* option) { return command.find(option) != std::string::npos; };
+  return has("--wsrep-") && !(has(kRequiredGaleraOptions) && has(kRequiredFlushOption));
 }
 
 /// Returns a deleted file whose code the service runs, or "". Fails if the service does not run.

@@ -10,7 +10,14 @@ namespace sf {
 /// By default the majority does, so two full disks would undo an acknowledged change.
 inline constexpr const char* kRequiredGaleraOptions = "gcs.vote_policy=1";
 
+/// Likewise for MariaDB. With Galera, its default of 1 acknowledges a commit before it is flushed,
+/// and relies on the other replicas. They may be missing, or lose their power at the same time.
+inline constexpr const char* kRequiredFlushOption = "--innodb-flush-log-at-trx-commit=3";
+
 /// While this file exists, it says what is wrong with the replica on this host.
 inline constexpr const char* kReplicaProblem = "/run/sf-database/problem";
+/// The text of that file while the replica is desynced.
+inline constexpr const char* kDesyncedProblem =
+    "the database is desynced, because its disk is slow";
 
 }  // namespace sf

@@ -22,7 +22,8 @@ inline constexpr int kFullPercent = 90;
 inline constexpr std::chrono::seconds kRecentWindow{60};
 inline constexpr double kMaxLoadPerCpu = 4;
 inline constexpr double kMaxCpuWaitShare = 0.1;
-inline constexpr std::chrono::seconds kMaxWriteLatency{1};
+/// A change waits for about a dozen writes.
+inline constexpr std::chrono::milliseconds kMaxWriteLatency{250};
 inline constexpr double kMinFreeDescriptors = 16;
 
 }  // namespace sf::health::thresholds

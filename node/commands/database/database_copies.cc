@@ -125,7 +125,10 @@ Result<void> CheckMayGoOnAlone(const Config& config, const std::vector<Copy>& co
     if (!other->at) continue;
     if (IsBehind(*own->at, *other->at))
       return Fail(Code::kConflict, "{} has newer changes: run this command there", other->ip);
-    if (other < own && own->change() >= 0 && ToText(*other->at) == ToText(*own->at)) {
+    const auto& ours = own->at->precedence;
+    const auto& theirs = other->at->precedence;
+    const bool comes_first = ours && theirs && ours != theirs ? theirs > ours : other < own;
+    if (comes_first && own->change() >= 0 && ToText(*other->at) == ToText(*own->at)) {
       return Fail(Code::kConflict,
                   "{} has the same changes and takes precedence: run this command there",
                   other->ip);

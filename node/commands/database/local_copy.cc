@@ -69,6 +69,10 @@ Result<void> LocalCopy::CheckDisk(std::uint64_t extra_bytes) const {
   return CheckReplicaDisk(folder, kGrowthStepBytes + extra_bytes);
 }
 
+Result<void> LocalCopy::CheckSpace() const {
+  return CheckDisk(reserve().IsHeld() ? 0 : DiskReserve::kBytes);
+}
+
 std::uint64_t LocalCopy::SpaceToRejoin() const {
   return std::max(kSmallestCopyBytes, compute::AllocatedBytes(folder).value_or(0));
 }

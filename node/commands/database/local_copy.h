@@ -40,6 +40,9 @@ struct LocalCopy {
   bool IsReplaced() const;
   /// Fails if the disk is full or unwritable, or would be full with `extra_bytes` more.
   Result<void> CheckDisk(std::uint64_t extra_bytes = 0) const;
+  /// Like CheckDisk(), but the space of a released reserve does not count as free. So a release
+  /// does not end the shortage.
+  Result<void> CheckSpace() const;
   /// Returns the bytes that a full transfer needs.
   std::uint64_t SpaceToRejoin() const;
   DiskReserve reserve() const { return DiskReserve(folder); }

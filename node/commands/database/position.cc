@@ -18,8 +18,10 @@ namespace sf {
 namespace {
 
 constexpr std::chrono::seconds kAnswerWithin{2};
-/// The ended histories are sent in a header, because older releases parse the body strictly.
+// These are headers, because older releases parse the body strictly.
 constexpr const char* kEndedHeader = "x-ended-histories";
+constexpr const char* kPrecedenceHeader = "x-precedence";
+constexpr const char* kLatencyHeader = "x-write-latency-ms";
 /// Older releases ignore a body that is no position.
 constexpr std::pair<ReplicaState, const char*> kStateNames[] = {
     {ReplicaState::kNoPosition, "no position"},
@@ -29,6 +31,10 @@ constexpr std::pair<ReplicaState, const char*> kStateNames[] = {
     {ReplicaState::kFull, "full"}};
 
 }  // namespace
+
+int PrecedenceOf(bool is_in_doubt, bool is_first_host) {
+  return (is_in_doubt ? 0 : 2) + (is_first_host ? 1 : 0);
+}
 
 bool IsBehind(const DatabasePosition& one, const DatabasePosition& other) {
   if (one.history == other.history) return one.change < other.change;
@@ -73,24 +79,43 @@ Result<std::vector<DatabasePeer>> AskDatabasePeers(const std::vector<std::string
     if (const auto position = ParseDatabasePosition(answer ? answer->body : "")) {
       peer.stopped_at = *position;
       peer.stopped_at->ended = answer->head.Header(kEndedHeader);
+      peer.stopped_at->precedence = ToNumber<int>(answer->head.Header(kPrecedenceHeader));
     } else {
       // Galera's port would prove nothing: it is also open while a copy still looks for others.
       peer.runs = DatabaseRuns(ip);
+      if (!answer) continue;
       for (const auto& [state, name] : kStateNames) {
-        if (answer && answer->body == name) peer.state = state;
+        if (answer->body == name) peer.state = state;
       }
+      peer.write_latency = std::chrono::milliseconds(
+          ToNumber<std::int64_t>(answer->head.Header(kLatencyHeader)).value_or(0));
     }
   }
   return peers;
 }
 
+std::chrono::milliseconds HighestWriteLatency(const std::vector<DatabasePeer>& peers) {
+  std::chrono::milliseconds highest{};
+  for (const DatabasePeer& peer : peers) highest = std::max(highest, peer.write_latency);
+  return highest;
+}
+
 DatabaseStart HowToStart(const std::string& ip, const DatabasePosition& position,
                          const std::vector<DatabasePeer>& peers) {
   if (std::ranges::any_of(peers, &DatabasePeer::runs)) return DatabaseStart::kJoin;
+  if (!std::ranges::all_of(peers, [](const auto& peer) { return peer.stopped_at.has_value(); }))
+    return DatabaseStart::kWait;
+  // An older release goes by the address alone, and all replicas must make the same choice.
+  const bool all_have_precedence =
+      position.precedence && std::ranges::all_of(peers, [](const DatabasePeer& peer) {
+        return peer.stopped_at->precedence.has_value();
+      });
   const bool is_last = std::ranges::all_of(peers, [&](const DatabasePeer& peer) {
-    if (!peer.stopped_at) return false;
-    return ToText(*peer.stopped_at) == ToText(position) ? peer.ip < ip
-                                                        : IsBehind(*peer.stopped_at, position);
+    const DatabasePosition& other = *peer.stopped_at;
+    if (ToText(other) != ToText(position)) return IsBehind(other, position);
+    if (all_have_precedence && other.precedence != position.precedence)
+      return other.precedence < position.precedence;
+    return peer.ip < ip;
   });
   return is_last && position.history != kNoHistory ? DatabaseStart::kBegin : DatabaseStart::kWait;
 }
@@ -116,12 +141,16 @@ std::string DescribeWait(const std::string& ip, const DatabasePosition& position
 }
 
 void PositionServer::Report(const DatabasePosition& position) {
-  answer_.Write({ToText(position), position.ended});
+  Answer answer{ToText(position), {{kEndedHeader, position.ended}}};
+  if (position.precedence)
+    answer.headers.emplace_back(kPrecedenceHeader, std::to_string(*position.precedence));
+  answer_.Write(std::move(answer));
 }
 
-void PositionServer::Report(ReplicaState state) {
+void PositionServer::Report(ReplicaState state, std::chrono::milliseconds write_latency) {
   for (const auto& [named, name] : kStateNames) {
-    if (named == state) answer_.Write({name});
+    if (named == state)
+      answer_.Write({name, {{kLatencyHeader, std::to_string(write_latency.count())}}});
   }
 }
 
@@ -137,7 +166,7 @@ Result<void> PositionServer::Start(const std::string& ip) {
   server_ = std::make_unique<http::Server>(options, [this](const http::Request&) {
     const auto answer = answer_.Read();
     http::Response response{.body = answer->body};
-    response.headers = {{kEndedHeader, answer->ended}};
+    response.headers = answer->headers;
     return response;
   });
   TRY(server_->Listen());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -28,9 +29,15 @@ struct DatabasePosition {
   std::int64_t change = 0;  ///< the number of its last change
   /// The histories that `sf-node database recover` ended before this one began, with spaces.
   std::string ended = {};
+  /// See PrecedenceOf(). Older releases report none.
+  std::optional<int> precedence = {};
 
   bool operator==(const DatabasePosition&) const = default;
 };
+/// Of replicas with the same position, the one with the highest precedence starts the database. A
+/// replica also counts a change that it has failed to store, so one that is in doubt comes last.
+/// The first host takes the writes, so it is the most likely one to have stored them.
+int PrecedenceOf(bool is_in_doubt, bool is_first_host);
 /// Whether `other` has all changes of `one` that still count. False if they are equal or unrelated.
 bool IsBehind(const DatabasePosition& one, const DatabasePosition& other);
 std::string ToText(const DatabasePosition& position);
@@ -53,7 +60,9 @@ struct DatabasePeer {
   bool runs = false;
   std::optional<DatabasePosition> stopped_at = {};
   ReplicaState state = ReplicaState::kUnknown;
+  std::chrono::milliseconds write_latency = {};  ///< of its disk; 0 if unknown
 };
+std::chrono::milliseconds HighestWriteLatency(const std::vector<DatabasePeer>& peers);
 
 /// Whether the database on that host accepts connections.
 bool DatabaseRuns(const std::string& ip);
@@ -77,7 +86,7 @@ std::string DescribeWait(const std::string& ip, const DatabasePosition& position
 class PositionServer {
  public:
   void Report(const DatabasePosition& position);
-  void Report(ReplicaState state);
+  void Report(ReplicaState state, std::chrono::milliseconds write_latency = {});
   Result<void> Start(const std::string& ip);
   ~PositionServer() {
     if (server_) server_->Stop();
@@ -86,7 +95,7 @@ class PositionServer {
  private:
   struct Answer {
     std::string body;
-    std::string ended = {};
+    http::Headers headers = {};
   };
 
   Published<Answer> answer_;

@@ -17,9 +17,10 @@
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/commands/database/provider_options.h"
+#include "node/commands/database/slow_disk.h"
 #include "node/commands/database/watcher.h"
+#include "node/daemon/replica_service.h"
 #include "node/daemon/storage_checks.h"
-#include "node/health/thresholds.h"
 #include "node/http/authority.h"
 #include "node/process/child_process.h"
 
@@ -73,6 +74,24 @@ bool HasHistory(const std::string& state) {
   return IsUuid(history) && history != kNoHistory;
 }
 
+/// A replica records the position of a change that it has failed to store before the others vote on
+/// it, and Galera erases its history only after the vote. So one that has crashed among others on a
+/// full disk loses its history here, and will take a full transfer unless it starts the database.
+std::string ReadState(const LocalCopy& copy) {
+  std::string state = ReadWhole(copy.StatePath()).value_or("");
+  const bool crashed_among_others = ValueOf(state, "seqno", ':') == "-1" &&
+                                    ValueOf(state, "safe_to_bootstrap", ':') != "1" &&
+                                    !copy.Others().empty();
+  if (!crashed_among_others || copy.CheckSpace()) return state;
+  const auto erase = [&]() -> Result<void> {
+    File file = TRY(File::OpenForWriting(copy.StatePath()));  // A new file would need space.
+    TRY(file.Resize(0));
+    return file.Sync();
+  };
+  log::IfFailed("erasing the replica's history", erase());
+  return {};
+}
+
 /// An operator deletes the state file to have the copy made again.
 Result<DatabasePosition> FindPosition(const LocalCopy& copy, const std::string& state) {
   DatabasePosition position{ValueOf(state, "uuid", ':'),
@@ -81,6 +100,7 @@ Result<DatabasePosition> FindPosition(const LocalCopy& copy, const std::string& 
     return DatabasePosition{kNoHistory, -1};
   if (!HasHistory(state) || position.change < 0) position = TRY(RecoverPosition());
   position.ended = Trimmed(ReadWhole(copy.EndedPath()).value_or(""));
+  position.precedence = PrecedenceOf(!HasHistory(state), copy.Hosts().front() == copy.ip);
   return position;
 }
 
@@ -126,7 +146,7 @@ std::string WhyNotJoin(const LocalCopy& copy, const std::vector<DatabasePeer>& p
     return fmt::format("it could not join the others, and tries again in {} s", pause.count());
   if (std::ranges::count(peers, ReplicaState::kSynced, &DatabasePeer::state) < 2) return {};
   DiskProbe probe = copy.NewProbe();
-  const bool is_slow = probe.Write() && probe.latency() > health::thresholds::kMaxWriteLatency;
+  const bool is_slow = probe.Write() && HoldsUpOthers(probe.latency(), HighestWriteLatency(peers));
   return is_slow ? "its disk is slow, and would hold up the others" : "";
 }
 
@@ -199,6 +219,7 @@ Result<void> AddGaleraOptions(const LocalCopy& copy, std::vector<std::string>& c
   command.insert(command.end(), {"--wsrep-cluster-address=" + members,
                                  "--wsrep-node-name=" + copy.ip, "--wsrep-sst-donor=" + donors,
                                  "--wsrep-provider-options=" + MergeProviderOptions(settings),
+                                 kRequiredFlushOption,
                                  // MariaDB 11 would refuse changes of wsrep_provider_options.
                                  "--loose-plugin-wsrep-provider=OFF"});
   return {};
@@ -263,7 +284,7 @@ Result<void> RunDatabase() {
   if (!copy.has_galera) return BecomeServer(copy, {});
   // An unfinished transfer of a whole copy leaves this folder.
   TRY(RemoveAll(copy.folder / ".new"));
-  const std::string state = ReadWhole(copy.StatePath()).value_or("");
+  const std::string state = ReadState(copy);
   const DatabasePosition position = TRY(AwaitPosition(copy, state));
   const bool is_first = position.change < 0 && copy.Others().empty();
   if ((is_first || Exists(kBeginAnyway)) && Exists(copy.folder / "ibdata1"))

@@ -5,8 +5,14 @@
 
 namespace sf {
 
-void DiskSpeed::Note(Clock::duration latency, Clock::time_point now) {
-  const bool seems_slow = latency > health::thresholds::kMaxWriteLatency;
+bool HoldsUpOthers(std::chrono::nanoseconds latency, std::chrono::nanoseconds others) {
+  constexpr int kTimesSlower = 3;
+  return latency > health::thresholds::kMaxWriteLatency && latency > kTimesSlower * others;
+}
+
+void DiskSpeed::Note(Clock::duration latency, Clock::duration others, Clock::time_point now) {
+  // The margin keeps a disk near the limit from coming and going.
+  const bool seems_slow = HoldsUpOthers(is_slow_ ? latency * 3 / 2 : latency, others);
   if (seems_slow != is_slow_ && now - confirmed_ < kLasting) return;
   is_slow_ = seems_slow;
   confirmed_ = now;

@@ -8,7 +8,11 @@
 // replica still receives each change, and keeps its vote. Nodes prefer a synced one.
 namespace sf {
 
-/// Changes its verdict on a disk only when the latency has contradicted it for some time.
+/// Whether the changes would be much faster without this disk. Among equally slow disks, none is
+/// to blame. `others` is the highest write latency of the other replicas.
+bool HoldsUpOthers(std::chrono::nanoseconds latency, std::chrono::nanoseconds others);
+
+/// Changes its verdict on a disk only when the latencies have contradicted it for some time.
 class DiskSpeed {
  public:
   using Clock = std::chrono::steady_clock;
@@ -16,7 +20,7 @@ class DiskSpeed {
 
   explicit DiskSpeed(Clock::time_point now) : confirmed_(now) {}
 
-  void Note(Clock::duration latency, Clock::time_point now);
+  void Note(Clock::duration latency, Clock::duration others, Clock::time_point now);
   bool is_slow() const { return is_slow_; }
 
  private:

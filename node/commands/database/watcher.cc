@@ -15,6 +15,7 @@
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/commands/database/slow_disk.h"
+#include "node/daemon/replica_service.h"
 #include "node/process/child_process.h"
 
 namespace sf {
@@ -79,11 +80,6 @@ bool CanOthersGoOn(const LocalCopy& copy) {
          std::ranges::all_of(others, has_space);
 }
 
-/// The space of a released reserve does not count as free, so a release does not end the shortage.
-Result<void> CheckSpace(const LocalCopy& copy) {
-  return copy.CheckDisk(copy.reserve().IsHeld() ? 0 : DiskReserve::kBytes);
-}
-
 template <class T>
 bool IsRunning(const std::future<T>& work) {
   return work.valid() && work.wait_for(0s) != std::future_status::ready;
@@ -122,14 +118,14 @@ std::string ReplicaWatcher::Run() {
   server_.Report(ReplicaState::kBehind);
   if (copy_.has_galera) log::IfFailed("answering the other replicas", server_.Start(copy_.ip));
   for (;; std::this_thread::sleep_for(kWatchPeriod)) {
-    const Result<void> space = CheckSpace(copy_);
+    const Result<void> space = copy_.CheckSpace();
     const Result<void> goes_on = copy_.has_galera ? FollowGalera(space) : Result<void>();
     if (!space) {
       copy_.reserve().Release();
       ReportProblem("the database may fail to write: " + space.error().message);
     } else {
       if (!copy_.reserve().IsHeld()) copy_.reserve().Hold(copy_.SpaceToRejoin());
-      ReportProblem(is_desynced_ ? "the database is desynced, because its disk is slow" : "");
+      ReportProblem(is_desynced_ ? kDesyncedProblem : "");
     }
     if (goes_on) continue;
     server_.Report(ReplicaState::kBehind);
@@ -147,7 +143,8 @@ Result<void> ReplicaWatcher::FollowGalera(const Result<void>& space) {
   server_.Report(is_desynced_ ? ReplicaState::kDesynced
                  : !space     ? ReplicaState::kFull
                  : is_synced  ? ReplicaState::kSynced
-                              : ReplicaState::kBehind);
+                              : ReplicaState::kBehind,
+                 std::chrono::duration_cast<std::chrono::milliseconds>(probe_.latency()));
   if (status && value("wsrep_cluster_status") != "Primary") {
     if (Clock::now() - had_quorum_ <= kAloneFor) return {};
     return Fail(Code::kUnavailable, "it has lost quorum");
@@ -177,7 +174,12 @@ Result<void> ReplicaWatcher::FollowDiskSpeed(bool is_synced, std::int64_t backlo
     probed_ = Clock::now();
     probing_ = std::async(std::launch::async, &DiskProbe::Write, &probe_);
   }
-  speed_.Note(probe_.latency(), Clock::now());
+  const Clock::duration latency = probe_.latency();
+  // A fast disk needs no comparison.
+  std::vector<DatabasePeer> peers;
+  if (is_desynced_ || speed_.is_slow() || HoldsUpOthers(latency, {}))
+    peers = AskDatabasePeers(copy_.Others()).value_or(std::vector<DatabasePeer>());
+  speed_.Note(latency, HighestWriteLatency(peers), Clock::now());
   if (switching_.valid() && !IsRunning(switching_)) {
     const auto switched = switching_.get();
     log::IfFailed("setting wsrep_desync", switched);
@@ -189,7 +191,7 @@ Result<void> ReplicaWatcher::FollowDiskSpeed(bool is_synced, std::int64_t backlo
                       .is_synced = is_synced,
                       .is_desynced = is_desynced_,
                       .backlog = backlog};
-  for (const auto& peer : AskDatabasePeers(copy_.Others()).value_or(std::vector<DatabasePeer>())) {
+  for (const DatabasePeer& peer : peers) {
     if (peer.state == ReplicaState::kSynced) ++facts.synced_others;
     if (std::ranges::find(hosts, peer.ip) < std::ranges::find(hosts, copy_.ip))
       facts.earlier_is_desynced |= peer.state == ReplicaState::kDesynced;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "node/store/nodes/cluster_store.h"
 #include "node/store/sql/connection.h"
 
 namespace sf::store {
@@ -34,7 +35,8 @@ void Add(std::string& text, const std::string& more) { text += (text.empty() ? "
 SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& options) {
   const auto rows = database.Query(
       "SHOW VARIABLES WHERE variable_name IN ('max_connections', 'max_user_connections',"
-      " 'max_prepared_stmt_count', 'max_connect_errors', 'wsrep_on')");
+      " 'max_prepared_stmt_count', 'max_connect_errors', 'wsrep_on',"
+      " 'innodb_flush_log_at_trx_commit')");
   if (!rows) return {"unknown", rows.error().message};
   std::map<std::string, std::string> found;
   for (const Row& row : *rows) found[row.Text(0)] = row.Text(1);
@@ -56,6 +58,16 @@ SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& op
     Add(report.text, fmt::format("{}={}", limit.name, value));
     if (number >= limit.needed || (limit.zero_is_none && number == 0)) continue;
     Add(report.advice, fmt::format("set {}={} or more", limit.name, limit.needed));
+  }
+  // The replicas of `sf-node setup` get this setting at their next start.
+  const bool is_own = hosts > 0 && options.hosts.front().port == kOwnDatabasePort;
+  if (found["wsrep_on"] == "ON" && !is_own) {
+    const std::string& flush = found["innodb_flush_log_at_trx_commit"];
+    Add(report.text, "innodb_flush_log_at_trx_commit=" + flush);
+    if (flush != "3") {
+      Add(report.advice,
+          "set innodb_flush_log_at_trx_commit=3, or a power cut can lose acknowledged changes");
+    }
   }
   if (hosts > 1) {
     const std::string& galera = found["wsrep_on"];

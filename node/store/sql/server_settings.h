@@ -14,6 +14,7 @@ struct SettingsReport {
 
 /// Compares the limits of the database server with what all nodes of the cluster need together.
 /// With several hosts in `options`, also checks that the server belongs to a Galera cluster.
+/// A member of one must flush each commit.
 SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& options);
 
 }  // namespace sf::store

@@ -62,6 +62,9 @@ class Galera(ThreeNodes):
 
     # ---- the tests -------------------------------------------------------------------------------
 
+    def test_check_advises_to_flush_each_commit(self):
+        self.assertIn("set innodb_flush_log_at_trx_commit=3", self.nodes[0].tool("check").stdout)
+
     @slow
     @timed
     def test_servers_die_and_return_one_after_the_other_and_nothing_acknowledged_is_lost(self):

@@ -56,6 +56,39 @@ TEST_CASE("HowToStart: of copies with the same changes, exactly one begins") {
   CHECK(begin == 1);
 }
 
+/// Returns the indices of the replicas that start, if all have the same position.
+std::vector<std::size_t> StartersAmong(const std::vector<std::optional<int>>& precedences) {
+  std::vector<DatabasePeer> all;
+  for (const auto& precedence : precedences) {
+    all.push_back(Stopped(fmt::format("192.0.2.1{}", all.size()).c_str(), 7));
+    all.back().stopped_at->precedence = precedence;
+  }
+  std::vector<std::size_t> starters;
+  for (std::size_t self = 0; self < all.size(); ++self) {
+    std::vector<DatabasePeer> peers = all;
+    peers.erase(peers.begin() + static_cast<std::ptrdiff_t>(self));
+    if (HowToStart(all[self].ip, *all[self].stopped_at, peers) == DatabaseStart::kBegin)
+      starters.push_back(self);
+  }
+  return starters;
+}
+
+TEST_CASE("HowToStart: in a tie, a replica that may lack its last change loses") {
+  using Indices = std::vector<std::size_t>;
+  const auto starters = [](bool first_in_doubt, bool second_in_doubt, bool third_in_doubt) {
+    return StartersAmong({PrecedenceOf(first_in_doubt, true), PrecedenceOf(second_in_doubt, false),
+                          PrecedenceOf(third_in_doubt, false)});
+  };
+  CHECK(starters(false, true, true) == Indices{0});
+  CHECK(starters(true, false, true) == Indices{1});
+  CHECK(starters(true, false, false) == Indices{2});
+  CHECK(starters(true, true, true) == Indices{0});
+  SECTION("unless an older release takes part, which would not know that") {
+    CHECK(StartersAmong({PrecedenceOf(false, true), std::nullopt, PrecedenceOf(true, false)}) ==
+          Indices{2});
+  }
+}
+
 TEST_CASE("DatabasePosition: is read as MariaDB prints it") {
   CHECK(ParseDatabasePosition(" " + kHistory + ":42\n").value() == At(42));
   CHECK(ParseDatabasePosition(ToText(At(0))).value() == At(0));

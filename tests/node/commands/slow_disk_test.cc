@@ -11,8 +11,9 @@ using namespace std::chrono_literals;
 TEST_CASE("DiskSpeed: only a lasting latency changes the verdict") {
   DiskSpeed::Clock::time_point now;
   DiskSpeed speed(now);
-  const auto is_slow_after = [&](std::chrono::seconds time, std::chrono::milliseconds latency) {
-    for (const auto end = now + time; now < end;) speed.Note(latency, now += 4s);
+  const auto is_slow_after = [&](std::chrono::seconds time, std::chrono::milliseconds latency,
+                                 std::chrono::milliseconds others = 5ms) {
+    for (const auto end = now + time; now < end;) speed.Note(latency, others, now += 4s);
     return speed.is_slow();
   };
   CHECK_FALSE(is_slow_after(20s, 5s));
@@ -21,6 +22,13 @@ TEST_CASE("DiskSpeed: only a lasting latency changes the verdict") {
   CHECK(is_slow_after(8s, 5s));
   CHECK(is_slow_after(20s, 10ms));
   CHECK_FALSE(is_slow_after(8s, 10ms));
+
+  CHECK_FALSE(is_slow_after(60s, 200ms));
+  CHECK(is_slow_after(60s, 440ms));
+  CHECK(is_slow_after(60s, 200ms));
+  CHECK_FALSE(is_slow_after(60s, 440ms, 440ms));
+  CHECK_FALSE(is_slow_after(60s, 2s, 1s));
+  CHECK(is_slow_after(60s, 5s, 1s));
 }
 
 TEST_CASE("ChooseSlowDiskStep: a slow replica leaves the work only to two synced others") {
