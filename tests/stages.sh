@@ -39,6 +39,7 @@ backups        -        hosts compiler packages:test
 generations    -        hosts compiler packages:test
 sick           -        hosts compiler packages:test
 second_fault   -        hosts compiler packages:test
+durability     -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
 machine        -        hosts compiler packages:test
 arm64          -        hosts compiler packages:test packages:arm64
@@ -210,7 +211,7 @@ stage_host() {
 # The scripts behind the README's two commands.
 stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py tests/bench/suites_test.py; }
 
-package_modules=(versions install run cluster database revival)
+package_modules=(versions install run cluster database power_cut revival)
 stage_package() {
   local name
   [ $# != 0 ] || set -- "${package_modules[@]}"
@@ -242,6 +243,7 @@ stage_upgrade() {
 stage_life() { for seed in ${SF_SEEDS:-1 2 3}; do SF_SEED=$seed package_tests life; done; }
 stage_sick() { package_tests sick; }
 stage_second_fault() { package_tests second_fault; }
+stage_durability() { package_tests durability; }
 stage_servers() { package_script servers && package_tests reboots; }
 stage_restarts() { package_script restarts; }
 stage_backups() { package_tests backups; }

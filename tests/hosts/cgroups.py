@@ -86,11 +86,16 @@ def limit_processor(group, percent):
     write_limit(group, {"cpu.cfs_quota_us": microseconds or -1, "cpu.max": microseconds or "max"})
 
 
-def limit_writes(group, device, iops):
-    """Limits the group's writes to the block device with this number. None lifts the limit."""
+def limit_writes(group, device, rate, unit="iops"):
+    """Limits the group's writes to the block device with this number, in iops or bps. None lifts the limit."""
     disk = f"{os.major(device)}:{os.minor(device)}"
-    write_limit(group, {"blkio.throttle.write_iops_device": f"{disk} {iops or 0}",
-                        "io.max": f"{disk} wiops={iops or 'max'}"})
+    write_limit(group, {f"blkio.throttle.write_{unit}_device": f"{disk} {rate or 0}",
+                        "io.max": f"{disk} w{unit}={rate or 'max'}"})
+
+
+def freeze(group):
+    """No process of the group returns from the kernel any more, but each can be killed. Needs version 2."""
+    write_limit(group, {"cgroup.freeze": 1})
 
 
 def write_limit(group, values):

@@ -73,14 +73,17 @@ class Machine:
         self.root, self.commands, self.lan, self.number = root, set(), lan, number
         self.folder, self.name, self.address, self.unshare = folder / name, name, f"10.98.0.{number}", None
         self.netns, self.cgroup = f"{lan}-{name}", f"{lan}/{name}"
-        for part in ("changes", "work", "root", "fresh"):
-            (self.folder / part).mkdir(parents=True)
         self.disk = self.folder / "fresh/srv"
-        subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "-o", "size=100G,mode=755", "tmpfs", self.disk], check=True)
+        self.make_disks()
+        for part in ("changes", "work", "root"):
+            (self.folder / part).mkdir()
         for command in (f"netns add {self.netns}", f"-n {lan} link add {name} type veth peer eth0 netns {self.netns}",
                         f"-n {lan} link set {name} up", f"-n {self.netns} link set eth0 up"):
             subprocess.run(["ip", *command.split()], check=True)
         self.connect()
+
+    def make_disks(self):
+        subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "-o", "size=100G,mode=755", "tmpfs", self.disk], check=True)
 
     def connect(self):
         subprocess.run(["ip", "-n", self.lan, "link", "set", self.name, "master", "lan"], check=True)
@@ -124,6 +127,10 @@ class Machine:
         cgroups.kill_and_remove(self.cgroup)
 
     def cut_power(self):
+        """What is in memory stays. A MachineWithDisk loses what was not flushed."""
+        self.kill()
+
+    def kill(self):
         """Returns when all its processes have ended: until then, they still write to its disk."""
         if self.is_on():
             self.unshare.kill()
@@ -153,7 +160,7 @@ class Machine:
                 process.kill()
 
     def end(self):
-        self.cut_power()
+        self.kill()
         subprocess.run(["ip", "netns", "delete", self.netns], check=False)
 
 

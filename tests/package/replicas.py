@@ -17,8 +17,9 @@ import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from disks import MachineWithDisk
 from machines import SQL, Machine, does, have_equal_copies, log_of, token_in, wait_for
-from sick_faults import repeated
+from sick_faults import between, repeated
 from sick_probes import KEY, VALUE, call, request
 
 NAMED_AFTER, HEALED_AFTER = 120, 300
@@ -27,12 +28,13 @@ OF_REQUESTS = {"ApiErrors", "ApiSlow"}  # These name no cause, and outlast it.
 OF_DATABASE = {"DatabaseAway", "DatabaseCopyMissing"}
 
 
-def install(machine: Machine, package: str = "/this.deb") -> None:
+def install(machine: MachineWithDisk, package: str = "/this.deb") -> None:
     does(f"{machine.name} has the package", machine,
          f"set -e; rm -rf /etc/shakenfist; dpkg -i {package}; echo VIRT_TYPE=qemu >>/etc/shakenfist/node.conf")
+    machine.flush()
 
 
-def install_next_mariadb(machine: Machine) -> None:
+def install_next_mariadb(machine: MachineWithDisk) -> None:
     sources = subprocess.check_output(["bash", "-c", ". ../vagrant/debian.sh; debian_sources trixie"],
                                       cwd=pathlib.Path(__file__).parents[1], text=True)
     machine.run("cat >>/etc/hosts", typed=pathlib.Path("/etc/hosts").read_text())  # The file may name apt's mirror.
@@ -40,6 +42,7 @@ def install_next_mariadb(machine: Machine) -> None:
         cat >/etc/apt/sources.list.d/next.list; apt-get -qq update
         apt-get -qy --no-install-recommends install mariadb-server-core mariadb-client-core galera-4 socat \\
           shakenfist mariadb-server- mariadb-client-""", typed=sources, online=True)
+    machine.flush()
 
 
 def form_cluster(first: Machine, *others: Machine) -> None:
@@ -74,7 +77,16 @@ def reboot(machine: Machine) -> None:
     boot(machine)
 
 
-def cut_power(*machines: Machine) -> None:
+def unwatched(machine: Machine) -> contextlib.AbstractContextManager:
+    """Stretches the seconds between two looks at the disk, so that a change meets the full disk first."""
+    watcher = "$(pgrep -u sf-database -ox sf-node)"
+    return between(machine, f"kill -STOP {watcher}", f"kill -CONT {watcher}")
+
+
+def cut_power(*machines: MachineWithDisk) -> None:
+    """All lose their power at the same moment, and boot again."""
+    for machine in machines:
+        machine.freeze()
     for machine in machines:
         machine.cut_power()
     boot(*machines)
@@ -196,3 +208,6 @@ class Cluster:
                 if machine.name in problem:
                     does(f"the operator types {command} on {machine.name}", machine, command)
         self.wait(self.works, "the commands of the status have helped")
+
+
+NewCluster = Callable[..., Cluster]

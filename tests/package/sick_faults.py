@@ -3,26 +3,15 @@
 
 import contextlib
 import functools
-import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from disks import MachineWithDisk
 from machines import Machine, cgroups
 from full_disk import fill
 
 STORAGE = "/srv/shakenfist"
-
-
-class MachineWithDisk(Machine):
-    """Its /srv is ext4 on a block device, because a tmpfs cannot be slow."""
-
-    def __init__(self, *arguments) -> None:
-        super().__init__(*arguments)
-        image = self.folder / "srv.ext4"
-        subprocess.run(["mkfs.ext4", "-q", "-m", "0", "-T", "largefile", "-J", "size=32", image, "100G"],
-                       check=True, stdout=subprocess.DEVNULL)
-        subprocess.run(["mount", "-o", "loop,noinit_itable", image, self.disk], check=True)
 
 
 @contextlib.contextmanager
@@ -53,21 +42,28 @@ def between(machine: Machine, begin: str, end: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def full_disk(machine: Machine) -> Iterator[None]:
+def full_disk(machine: MachineWithDisk) -> Iterator[None]:
+    """The disk is still full after a power cut."""
     filler = machine.disk / "filler"
-    fill(filler)
-    with repeated(lambda: fill(filler), 0.5):
+
+    def take_free_space() -> None:
+        with machine.mounted:
+            fill(filler)
+
+    take_free_space()
+    machine.run("sync --data /srv/filler /srv")
+    with repeated(take_free_space, 0.5):
         yield
     filler.unlink()
 
 
 @contextlib.contextmanager
-def slow_disk(machine: Machine) -> Iterator[None]:
-    """One writer keeps 256 requests in the queue of a rotating disk, so each write waits for almost 2 s."""
+def slow_disk(machine: Machine, queue: int = 256) -> Iterator[None]:
+    """One writer keeps requests in the queue of a rotating disk. With 256, each write waits for almost 2 s."""
     device = machine.disk.stat().st_dev
     machine.run("dd if=/dev/zero of=/srv/busy bs=1M count=16 conv=fsync").check_returncode()
     cgroups.limit_writes(machine.cgroup, device, 150)
-    writer = "qemu-img bench -w -f raw -t none -i native -d 256 -c 1000000 -S 8192 /srv/busy"
+    writer = f"qemu-img bench -w -f raw -t none -i native -d {queue} -c 1000000 -S 8192 /srv/busy"
     with between(machine, f"systemd-run -u busy {writer}", "systemctl stop busy; rm /srv/busy"):
         yield
         machine.run("systemctl is-active busy").check_returncode()

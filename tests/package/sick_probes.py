@@ -50,7 +50,10 @@ class Failure(Exception):
 
 def request(node: Machine, method: str, path: str, body: Any = None, seconds: float = 10) -> tuple[int, bytes]:
     """The status is 0 if there is no response."""
-    trust = ssl.create_default_context(cafile=node.disk / "shakenfist/certificates/authority.pem")
+    try:
+        trust = ssl.create_default_context(cafile=node.disk / "shakenfist/certificates/authority.pem")
+    except OSError as error:  # Its disk is gone for a moment in a power cut.
+        return 0, repr(error).encode()
     connection = http.client.HTTPSConnection(node.address, 13000, timeout=seconds, context=trust)
     login = base64.b64encode(f"system:{KEY}".encode()).decode()
     try:

@@ -4,7 +4,6 @@
 import contextlib
 import itertools
 import os
-import pathlib
 import random
 import re
 import time
@@ -12,47 +11,19 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from machines import SQL, Machine, booted, comes, does
-from rented import enter_namespace, namespaces_restored
-from replicas import (DATA, Cluster, boot, cut_power, galera, has_logged, install, install_next_mariadb, is_synced,
-                      reboot, status_of)
-from sick_faults import FAULTS, MachineWithDisk, between, fill, full_disk, slow_disk
+from machines import SQL, Machine, comes, does
+from replicas import (DATA, Cluster, NewCluster, boot, cut_power, galera, has_logged, is_synced, reboot, status_of,
+                      unwatched)
+from sick_faults import FAULTS, between, fill, full_disk, slow_disk
 
 pytestmark = pytest.mark.timeout(1800)
 with_both_mariadbs = pytest.mark.parametrize("next_mariadb", [False, True], ids=["installed", "debian13"])
 RESERVE = "shakenfist/database.reserve"
-NewCluster = Callable[..., Cluster]
-
-
-@pytest.fixture
-def new_cluster(deb: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[NewCluster]:
-    """Each case gets new machines. Their journals remain beside the package."""
-    def make(size: int = 3, older: str | None = None, next_mariadb: bool = False) -> Cluster:
-        machines = stack.enter_context(booted(("n1", "n2", "n3")[:size], {"this.deb": deb, "first.deb": older or deb},
-                                              without=("mariadb.service",), kind=MachineWithDisk))
-        journals = (machine.run("journalctl -u sf-node -u sf-database").stdout for machine in machines)
-        stack.callback(lambda: deb.with_name(f"{request.node.name}.journal").write_text("".join(journals)))
-        for machine in machines:
-            install(machine, "/first.deb")
-            if next_mariadb:
-                install_next_mariadb(machine)
-        stack.enter_context(namespaces_restored("net"))
-        enter_namespace(machines[0].lan)
-        return Cluster(machines)
-
-    with contextlib.ExitStack() as stack:
-        yield make
 
 
 @pytest.fixture
 def cluster(new_cluster: NewCluster) -> Cluster:
     return new_cluster()
-
-
-def unwatched(machine: Machine) -> contextlib.AbstractContextManager:
-    """Stretches the seconds between two looks at the disk, so that a change meets the full disk first."""
-    watcher = machine.run("pgrep -u sf-database -ox sf-node").stdout.strip()
-    return between(machine, f"kill -STOP {watcher}", f"kill -CONT {watcher}")
 
 
 @contextlib.contextmanager
@@ -138,6 +109,7 @@ def test_full_replica_with_the_last_changes_is_awaited(cluster: Cluster) -> None
         stop_with_last_change_on_first(cluster)
         does("its position is erased", n1, f"""truncate -cs 0 /srv/{RESERVE} &&
              sed -i '/^uuid/s/[0-9a-f]\\{{4\\}}/0000/g; /^seqno/s/ .*/ -1/' {DATA}/grastate.dat""")
+        n1.flush()
         with full_disk(n1):
             cut_power(n1, n2, n3)
             cluster.wait_for_problem(n2, f"{n1.address} cannot find its last change")
@@ -150,6 +122,7 @@ def test_empty_state_file_loses_no_change(cluster: Cluster) -> None:
     with cluster.in_use():
         stop_with_last_change_on_first(cluster)
         does("its state file is emptied", n1, f": >{DATA}/grastate.dat")
+        n1.flush()
         cut_power(*cluster.machines)
 
 
@@ -235,8 +208,8 @@ def test_slow_replica_stops_when_it_is_far_behind(cluster: Cluster) -> None:
         cluster.wait(lambda: galera(n1, "cluster_size") == "2" and cluster.ledger.change(n1), "the others go on")
 
 
-def test_upgraded_replicas_get_the_vote_policy(new_cluster: NewCluster, deb_of: Callable[[str], str]) -> None:
-    cluster = new_cluster(older=deb_of("6629ef9"))
+def test_upgraded_replicas_get_the_new_options(new_cluster: NewCluster, deb_of: Callable[[str], str]) -> None:
+    cluster = new_cluster(older=deb_of("57e6b11d"))
     n1, n2, n3 = cluster.machines
     key = does("the operator has a key", n1, """set -e; ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519
                echo StrictHostKeyChecking accept-new >~/.ssh/config; cat ~/.ssh/id_ed25519.pub""")
@@ -257,6 +230,7 @@ def test_upgraded_replicas_get_the_vote_policy(new_cluster: NewCluster, deb_of: 
         cluster.wait(lambda: cluster.works() and due() == {"n1", "n2"}, "the mixed group works, and the notice stays")
         options = n3.run(f"{SQL} -Ne 'SELECT @@wsrep_provider_options'").stdout
         assert {"gcs.vote_policy = 1", "gcs.fc_factor = 0.75", "socket.ssl = YES"} <= set(options.split("; "))
+        does("it flushes each commit", n3, f"{SQL} -Ne 'SELECT @@innodb_flush_log_at_trx_commit' | grep -x 3")
         with full_disk(n3):
             await_step_back(cluster, n3)
         does("the others restart", n1, f"sf-upgrade --restart {n1.address}")

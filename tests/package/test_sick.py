@@ -18,11 +18,12 @@ from collections.abc import Iterator
 
 import pytest
 
+from disks import MachineWithDisk
 from machines import Machine, check, comes, does, have_equal_copies, log_of, wait_for
 from rented import enter_namespace, namespaces_restored
 from replicas import OF_REQUESTS, form_cluster, install
 from sick_alerts import SCRAPE_INTERVAL, Alerts
-from sick_faults import FAULTS, Fault, MachineWithDisk, repeated
+from sick_faults import FAULTS, Fault, repeated
 from sick_probes import OUTSIDE, Users, call, failures_of, request, until
 
 pytestmark = pytest.mark.timeout(3600)
