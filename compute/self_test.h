@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -18,15 +19,19 @@ class LibvirtLink;
 /// Thread: worker (libvirt blocks).
 class SelfTest {
  public:
-  SelfTest(std::string uri, Architecture architecture, const Templates& templates);
+  SelfTest(const std::string& uri, Architecture architecture, const Templates& templates);
 
   /// Removes the domain and its log again, also after a failure.
   Result<void> Run(VirtType virt_type);
+  /// Whether the last run failed for that reason. Thread: any.
+  bool found_virtlogd_hung() const { return found_virtlogd_hung_; }
 
  private:
+  const bool uses_virtlogd_;
   const std::shared_ptr<LibvirtLink> link_;
   const Architecture architecture_;
   const Templates& templates_;
+  std::atomic<bool> found_virtlogd_hung_ = false;
 };
 
 }  // namespace sf::compute

@@ -20,6 +20,7 @@
 #include "node/api/router.h"
 #include "node/api/waits.h"
 #include "node/base/published.h"
+#include "node/health/report.h"
 #include "node/types/status.h"
 
 namespace sf::api {
@@ -64,7 +65,7 @@ struct ApiOptions {
 /// Caches the health of all nodes, so that tenants who poll their status cause few requests.
 struct CachedReports {
   std::chrono::steady_clock::time_point expires = {};
-  std::map<NodeId, Result<HealthView>> by_node = {};
+  health::Reports by_node = {};
 };
 
 /// All that a handler can use.

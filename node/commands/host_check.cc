@@ -374,12 +374,14 @@ void AddSelfTest(const Config& config, std::vector<Finding>& findings) {
   const auto templates = Templates::Load(/*folder=*/"");
   if (!templates || !is_ok("libvirt")) return;
   const bool uses_kvm = is_ok("KVM") && !config.wants_emulation();
-  const auto passed = compute::SelfTest(config.libvirt_uri, config.guest_architecture, *templates)
-                          .Run(uses_kvm ? compute::VirtType::kKvm : compute::VirtType::kQemu);
+  compute::SelfTest self_test(config.libvirt_uri, config.guest_architecture, *templates);
+  const auto passed = self_test.Run(uses_kvm ? compute::VirtType::kKvm : compute::VirtType::kQemu);
   if (passed) return findings.push_back({"self-test", Verdict::kOk, "started a domain", ""});
-  findings.push_back(
-      {"self-test", Verdict::kFailed, passed.error().message,
-       "free disk space, or reinstall QEMU and its firmware; see journalctl -u libvirtd"});
+  findings.push_back({"self-test", Verdict::kFailed, passed.error().message,
+                      self_test.found_virtlogd_hung()
+                          ? "run systemctl restart virtlogd"
+                          : "free or repair the disk, or reinstall QEMU with its modules and "
+                            "firmware; see journalctl -u libvirtd"});
 }
 
 void LogFindings(const std::vector<Finding>& findings) {

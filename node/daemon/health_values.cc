@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "compute/system_disks.h"
@@ -44,28 +45,31 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
   if (!shortage.empty()) findings.push_back({&health::kTooFewReplicas, shortage});
   const std::uint64_t ready = database.replicas();
   if (ready == 0 || ready >= database.host_count()) return;
+  health::Finding finding{
+      &health::kDatabaseCopyMissing,
+      fmt::format("{} of {} database replicas ready{}", ready, database.host_count(),
+                  ready == 1 ? ", so new changes are on only one disk" : "")};
   std::vector<std::string> details;
-  const auto describe = [&](const char* state, std::vector<std::string> hosts) {
-    for (std::string& host : hosts) {
+  const auto describe = [&](const char* state, const std::vector<std::string>& hosts) {
+    for (const std::string& host : hosts) {
       const auto node = std::ranges::find(rows.nodes, host, &NodeRecord::ip);
-      if (node != rows.nodes.end()) host = node->name.value;
+      details.push_back(
+          fmt::format("{} on {}", state, node == rows.nodes.end() ? host : node->name.value));
+      finding.aspects[host] = details.back();
     }
-    if (!hosts.empty())
-      details.push_back(fmt::format("{} on {}", state, fmt::join(hosts, " and ")));
   };
   const auto unready = database.unready_hosts();
   describe("missing", unready.missing);
   describe("behind", unready.behind);
-  findings.push_back(
-      {&health::kDatabaseCopyMissing,
-       fmt::format("{} of {} database replicas ready{}", ready, database.host_count(),
-                   ready == 1 ? ", so new changes are on only one disk" : ""),
-       fmt::to_string(fmt::join(details, "; "))});
+  finding.detail = fmt::to_string(fmt::join(details, "; "));
+  findings.push_back(std::move(finding));
 }
 
-void AddOwnReplicaFinding(health::Findings& findings) {
-  if (const auto problem = ReadWhole(kReplicaProblem))
-    findings.push_back({&health::kReplicaDegraded, "database replica degraded", *problem});
+void AddOwnReplicaFindings(health::Findings& findings) {
+  const auto problem = ReadWhole(kReplicaProblem);
+  if (!problem) return;
+  findings.push_back({&health::kReplicaDegraded, "database replica degraded", *problem});
+  if (*problem == kDesyncedProblem) findings.push_back({&health::kReplicaDesynced, *problem});
 }
 
 void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings) {
@@ -94,8 +98,11 @@ void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings
 }
 
 void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
-  if (const std::string why = guests.build_check.problem(); !why.empty())
+  if (const std::string why = guests.build_check.problem(); !why.empty()) {
     findings.push_back({&health::kCannotBuild, "cannot build instances", why});
+    if (guests.self_test.found_virtlogd_hung())
+      findings.push_back({&health::kVirtlogdHung, "virtlogd is hung, so no instance can start"});
+  }
   if (const std::string why = compute::DescribeFullSystemDisks(); !why.empty())
     findings.push_back({&health::kSystemDiskFull, why});
   if (const auto stalls = guests.reconciler.Stalls(); !stalls.empty()) {
@@ -121,7 +128,8 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
                                      .failed = networks.services.networks_failed(),
                                      .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
                                      .mesh_encrypted = networks.meshes.IsEncrypted(),
-                                     .lossy_peers = networks.meshes.LossyPeers()},
+                                     .lossy_peers = networks.meshes.LossyPeers(),
+                                     .unreached_peers = networks.meshes.UnreachedPeers()},
                         .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
                         .calls = front.api.router.totals(),
                         .passes = guests.reconciler.passes(),
@@ -150,7 +158,7 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   if (const std::string why = front.notifier.problem(); !why.empty())
     values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});
   AddStalledJobs(core.jobs.stalled(), values.findings);
-  if (IsOwnDatabase(core.config)) AddOwnReplicaFinding(values.findings);
+  if (IsOwnDatabase(core.config)) AddOwnReplicaFindings(values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)
     AddReplicaFindings(core.store->database, *core.rows.Last(), values.findings);

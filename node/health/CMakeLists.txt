@@ -3,6 +3,7 @@ sf_library(sf_health
   alerts.cc
   call_totals.cc
   conditions.cc
+  judge_clocks.cc
   judge_cluster.cc
   judge_node.cc
   judge_rows.cc

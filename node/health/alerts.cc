@@ -45,6 +45,18 @@ Alert MakeAlert(const Condition& condition, std::string cause, std::string subje
   return {std::string(condition.name), std::move(subject), std::move(cause), condition.is_notice};
 }
 
+bool Hides(const Alert& cause, const Alert& symptom) {
+  const Condition* const condition = FindCondition(cause.name);
+  if (condition == nullptr) return false;
+  const auto is_symptom = [&](const Condition* one) {
+    return one != nullptr && one->name == symptom.name;
+  };
+  const bool overlaps = condition->hides_on_all_nodes || cause.subject == symptom.subject ||
+                        cause.subject.empty() || symptom.subject.empty();
+  return overlaps && (std::ranges::any_of(condition->explains, is_symptom) ||
+                      std::ranges::any_of(condition->hides, is_symptom));
+}
+
 Summary Summarize(const Alerts& alerts, Audience audience) {
   std::map<std::tuple<std::ptrdiff_t, std::string, bool>, SubjectsByCause> groups;
   for (const Alert& alert : alerts) {

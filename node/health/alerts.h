@@ -16,6 +16,9 @@ struct Alert {
   std::string subject;  ///< a node, or a tenant's object; empty for the cluster as a whole
   std::string cause;
   bool is_notice = false;
+  /// Tells apart the alerts of one condition and subject: the resource that runs out, or the
+  /// replica that is missing.
+  std::string aspect = {};
 
   bool operator==(const Alert&) const = default;
 };
@@ -23,6 +26,9 @@ struct Alert {
 using Alerts = std::vector<Alert>;
 
 Alert MakeAlert(const Condition& condition, std::string cause, std::string subject = "");
+
+/// Whether `symptom` goes unreported while `cause` holds.
+bool Hides(const Alert& cause, const Alert& symptom);
 
 enum class Audience : std::uint8_t { kOperator, kTenant };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,8 +29,11 @@ struct Condition {
   bool can_wait_a_day = false;
 
   using Symptoms = std::array<const Condition*, 6>;  ///< Unused elements are null.
-  /// These are hidden on a node that has this condition.
+  /// A node that has this condition does not report these, not even in its metrics.
   Symptoms explains = {};
+  /// The status and the messages leave these out, but their metrics and alerts stay.
+  Symptoms hides = {};
+  bool hides_on_all_nodes = false;
   /// These stay visible, because they may have a cause of their own. They get the `hint`.
   Symptoms may_explain = {};
   std::string_view hint = {};
@@ -40,6 +44,8 @@ struct Finding {
   const Condition* condition;
   std::string cause;        ///< It needs no key to read, so it must name no object of a user.
   std::string detail = {};  ///< Only administrators see it.
+  /// Splits the detail by Alert::aspect, if the parts of the problem come and go separately.
+  std::map<std::string, std::string> aspects = {};
 };
 
 using Findings = std::vector<Finding>;

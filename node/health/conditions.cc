@@ -10,7 +10,9 @@ constexpr const Condition* kConditions[] = {
     // Nodes and the database
     &kNodeDown,
     &kNodeSilent,
+    &kClockWrong,
     &kDatabaseAway,
+    &kReplicaDesynced,
     &kDatabaseCopyMissing,
     &kReplicaDegraded,
     &kTooFewReplicas,
@@ -31,6 +33,7 @@ constexpr const Condition* kConditions[] = {
     &kNetworksNotServed,
     &kDnsmasqRestarts,
     // Instances
+    &kVirtlogdHung,
     &kNothingReconciled,
     &kCannotBuild,
     &kNoProgress,

@@ -31,13 +31,6 @@ inline constexpr Condition kNodeSilent{.name = "NodeSilent",
                                        .user_remedy = kTellAdministrator,
                                        .has_metric = false};
 
-inline constexpr Condition kDatabaseAway{
-    .name = "DatabaseAway",
-    .remedy =
-        "Instances keep running. Start the database, or free disk space for it; `sudo sf-node "
-        "database` shows its replicas.",
-    .user_remedy = kTellAdministrator};
-
 inline constexpr Condition kDatabaseCopyMissing{
     .name = "DatabaseCopyMissing",
     .remedy =
@@ -86,8 +79,9 @@ inline constexpr Condition kMeshBroken{
 inline constexpr Condition kMeshLosesFrames{
     .name = "MeshLosesFrames",
     .remedy =
-        "Guests on these nodes lose packets. Run `sudo sf-node check` on both to find blocked "
-        "ports and MTU mismatches."};
+        "Guests on these nodes lose packets. If only small probes pass, repair the link, or give "
+        "all nodes the MTU that it carries: `sudo ip link set NIC mtu MTU`. Otherwise, `sudo "
+        "sf-node check` on both finds blocked ports."};
 
 inline constexpr Condition kPacketLoss{
     .name = "PacketLoss",
@@ -161,9 +155,10 @@ inline constexpr Condition kNothingReconciled{
 inline constexpr Condition kCannotBuild{
     .name = "CannotBuild",
     .remedy =
-        "Other nodes are preferred for new instances. Free disk space or repair the disk there, or "
-        "run `sudo systemctl restart libvirtd` if libvirt is not responding. `sudo sf-node check` "
-        "repeats the self-test. The node recovers automatically.",
+        "Other nodes are preferred for new instances. Fix what the error names: free or repair "
+        "the disk, install the missing part of QEMU, or run `sudo systemctl restart libvirtd` if "
+        "libvirt is not responding. `sudo sf-node check` repeats the self-test. The node recovers "
+        "automatically.",
     .user_remedy = kTellAdministrator};
 
 inline constexpr Condition kNoProgress{
@@ -321,6 +316,40 @@ inline constexpr Condition kRebootDue{
 
 // These come last, because they refer to their symptoms.
 
+inline constexpr Condition kClockWrong{
+    .name = "ClockWrong",
+    .remedy =
+        "Nodes refuse each other's requests if their clocks differ by 10 s. Install chrony or "
+        "systemd-timesyncd there, and make sure that it reaches a time server: `timedatectl` shows "
+        "whether the clock is synchronized.",
+    .has_metric = false,
+    .hides = {&kApiErrors, &kBlobsLackCopies},
+    .hides_on_all_nodes = true};
+
+inline constexpr Condition kDatabaseAway{
+    .name = "DatabaseAway",
+    .remedy =
+        "Instances keep running. Free disk space for the database, or start it: `sudo systemctl "
+        "start sf-database` on each machine with a replica, unless you have an external server. "
+        "`sudo sf-node database` shows the replicas.",
+    .user_remedy = kTellAdministrator,
+    .hides = {&kApiErrors, &kApiSlow, &kCannotServeNetworks}};
+
+inline constexpr Condition kReplicaDesynced{
+    .name = "ReplicaDesynced",
+    .remedy =
+        "The other replicas do not wait for this one, and it rejoins when its disk is fast again. "
+        "If `sf instance usage` shows a guest that keeps the disk busy, stop it or set GUEST_IOPS. "
+        "Otherwise, look for disk errors in `dmesg` there.",
+    .hides = {&kReplicaDegraded}};
+
+inline constexpr Condition kVirtlogdHung{
+    .name = "VirtlogdHung",
+    .remedy =
+        "Run `sudo systemctl restart virtlogd` there. Guests keep running, but their console "
+        "output is not recorded until they are stopped and started.",
+    .hides = {&kCannotBuild, &kNoProgress, &kNothingReconciled}};
+
 inline constexpr Condition kOverloaded{
     .name = "Overloaded",
     .remedy =
@@ -350,7 +379,8 @@ inline constexpr Condition kDiskUnwritable{
     .remedy =
         "The disk of STORAGE_PATH there is full, read-only or hung; see `df` and `dmesg`. "
         "Free space or repair it, or run `sf node drain`.",
-    .explains = {&kBackupMissing, &kDiskSlow, &kJobStalled}};
+    .explains = {&kBackupMissing, &kDiskSlow, &kJobStalled},
+    .hides = {&kCannotBuild, &kNoProgress}};
 
 inline constexpr Condition kOutOfDescriptors{
     .name = "OutOfDescriptors",

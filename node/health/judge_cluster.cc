@@ -6,10 +6,13 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <iterator>
+#include <map>
 #include <optional>
 #include <set>
 
 #include "node/health/conditions.h"
+#include "node/health/judge_clocks.h"
 #include "node/health/thresholds.h"
 #include "node/store/sql/database.h"
 #include "node/types/codec.h"
@@ -23,7 +26,7 @@ constexpr const char* kNoNodeServes = "no node provides DHCP, NAT and floating a
 constexpr const char* kNoDatabase = "the database is unavailable";
 
 /// Returns nothing if the node gave no report, or its release has no figures.
-std::optional<NodeFigures> FiguresIn(const Result<HealthView>& report) {
+std::optional<NodeFigures> FiguresIn(const Result<Report>& report) {
   if (!report || report->figures.empty()) return std::nullopt;
   return ReadAnswer<NodeFigures>(report->figures).value_or(NodeFigures());
 }
@@ -39,6 +42,32 @@ Milliseconds LongestRoundTrip(const ClusterState& cluster, const NodeId& node) {
   return Milliseconds(1000 * seconds);
 }
 
+Alerts AlertsIn(const Report& report, const std::string& node) {
+  Alerts alerts;
+  for (const auto& [name, cause] : report.problems) {
+    if (!report.aspects.contains(name)) alerts.push_back({name, node, cause});
+  }
+  for (const auto& [name, causes] : report.aspects) {
+    for (const auto& [aspect, cause] : causes)
+      alerts.push_back({.name = name, .subject = node, .cause = cause, .aspect = aspect});
+  }
+  for (const auto& [name, cause] : report.notices)
+    alerts.push_back({.name = name, .subject = node, .cause = cause, .is_notice = true});
+  return alerts;
+}
+
+/// Adds an alert that many nodes report, once for each aspect. A report without aspects, as from an
+/// older release, counts only if there is no other.
+void AddClusterWide(Alert alert, Alerts& alerts) {
+  const auto is_covered_by = [](const Alert& one, const Alert& other) {
+    return one.name == other.name && (one.aspect.empty() || one.aspect == other.aspect);
+  };
+  if (std::ranges::any_of(alerts, std::bind_front(is_covered_by, alert))) return;
+  std::erase_if(alerts, [&](const Alert& known) { return is_covered_by(known, alert); });
+  alert.subject.clear();
+  alerts.push_back(std::move(alert));
+}
+
 void AddReported(const ClusterState& cluster, Alert alert, Alerts& alerts) {
   const Condition* const condition = FindCondition(alert.name);
   if (condition == &kApiSlow) {
@@ -49,23 +78,24 @@ void AddReported(const ClusterState& cluster, Alert alert, Alerts& alerts) {
           fmt::format(", and changes wait for round trips of {:.0f} ms", round_trip.count());
     }
   } else if (condition != nullptr && condition->is_cluster_wide) {
-    if (std::ranges::count(alerts, alert.name, &Alert::name) > 0) return;
-    alert.subject.clear();
+    return AddClusterWide(std::move(alert), alerts);
   }
   alerts.push_back(std::move(alert));
 }
 
-void JudgeCapacity(std::string_view what, std::int64_t used, std::int64_t limit, Alerts& alerts) {
-  if (limit > 0 && used * 100 > limit * thresholds::kFullPercent)
-    alerts.push_back(
-        MakeAlert(kNearlyFull, fmt::format("the cluster has used {} of {} {}", used, limit, what)));
+void JudgeCapacity(std::string_view resource, std::string_view unit, std::int64_t used,
+                   std::int64_t limit, Alerts& alerts) {
+  if (limit <= 0 || used * 100 <= limit * thresholds::kFullPercent) return;
+  alerts.push_back(
+      MakeAlert(kNearlyFull, fmt::format("the cluster has used {} of {} {}", used, limit, unit)));
+  alerts.back().aspect = resource;
 }
 
 void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   std::vector<std::string> serving;
   Capacity used, limit;
   for (NodeRecord node : cluster.rows.nodes) {
-    const Result<HealthView>& report = cluster.reports.at(node.name);
+    const Result<Report>& report = cluster.reports.at(node.name);
     const std::string& name = node.name.value;
     CorrectState(node, cluster.members);
     if (node.state == "missing") {
@@ -76,10 +106,7 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
           node.state == "created" ? "API not responding: " + report.error().message : "stopped",
           name));
     } else {
-      for (const auto& [condition, cause] : report->problems)
-        AddReported(cluster, {condition, name, cause}, alerts);
-      for (const auto& [condition, cause] : report->notices)
-        AddReported(cluster, {condition, name, cause, /*is_notice=*/true}, alerts);
+      for (Alert& alert : AlertsIn(*report, name)) AddReported(cluster, std::move(alert), alerts);
       if (!node.mesh_problem.empty())
         alerts.push_back(MakeAlert(kMeshBroken, node.mesh_problem, name));
       used += node.drained ? Capacity() : node.used;
@@ -93,9 +120,9 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   if (serving.size() > 1)
     alerts.push_back(MakeAlert(kTwoNetworkServices, fmt::format("{} each act as the network node",
                                                                 fmt::join(serving, " and "))));
-  JudgeCapacity("CPUs", used.cpus, limit.cpus, alerts);
-  JudgeCapacity("MB of memory", used.memory_mb, limit.memory_mb, alerts);
-  JudgeCapacity("GB of disk", used.disk_gb, limit.disk_gb, alerts);
+  JudgeCapacity("cpus", "CPUs", used.cpus, limit.cpus, alerts);
+  JudgeCapacity("memory", "MB of memory", used.memory_mb, limit.memory_mb, alerts);
+  JudgeCapacity("disk", "GB of disk", used.disk_gb, limit.disk_gb, alerts);
 }
 
 /// Blames the node that all lossy pairs share. Without one, it names both ends of each pair.
@@ -109,14 +136,6 @@ void JudgePacketLoss(const ClusterState& cluster, Alerts& alerts) {
       peers_of[peer].insert(node.value);
     }
   }
-  // These symptoms show at the healthy end, too. NodeDown is one if only a request has timed out.
-  std::erase_if(alerts, [&](const Alert& alert) {
-    const MemberView* const member = cluster.members.Find(NodeId(alert.subject));
-    const bool is_alive = member != nullptr && member->state == gossip::MemberState::kAlive;
-    return peers_of.contains(alert.subject) &&
-           (alert.name == kApiSlow.name || alert.name == kDatabaseFar.name ||
-            (alert.name == kNodeDown.name && is_alive));
-  });
   const auto is_shared = [&](const auto& one) { return one.second.size() == pairs; };
   if (std::ranges::any_of(peers_of, is_shared)) std::erase_if(peers_of, std::not_fn(is_shared));
   for (const auto& [node, peers] : peers_of) {
@@ -124,6 +143,43 @@ void JudgePacketLoss(const ClusterState& cluster, Alerts& alerts) {
         kPacketLoss, fmt::format("packets to or from {} are being lost", fmt::join(peers, ", ")),
         node));
   }
+}
+
+/// A bad link slows or stops requests at both of its ends. NodeDown is such a symptom if only a
+/// request has timed out.
+void HideSymptomsOfLinks(const ClusterState& cluster, Alerts& alerts) {
+  std::set<std::string> ends;
+  for (const auto& [node, report] : cluster.reports) {
+    if (!report) continue;
+    for (const auto* const peers : {&report->lossy_peers, &report->unreached_peers}) {
+      for (const std::string& peer : *peers) ends.insert({node.value, peer});
+    }
+  }
+  std::erase_if(alerts, [&](const Alert& alert) {
+    const MemberView* const member = cluster.members.Find(NodeId(alert.subject));
+    const bool is_alive = member != nullptr && member->state == gossip::MemberState::kAlive;
+    return ends.contains(alert.subject) &&
+           (alert.name == kApiSlow.name || alert.name == kDatabaseFar.name ||
+            (alert.name == kNodeDown.name && is_alive));
+  });
+}
+
+void HideSymptoms(Alerts& alerts) {
+  std::erase_if(alerts, [causes = alerts](const Alert& symptom) {
+    return std::ranges::any_of(causes, [&](const Alert& cause) { return Hides(cause, symptom); });
+  });
+}
+
+/// Reports the outage once if no node reaches the database. Otherwise, it matters which nodes do
+/// not.
+void JudgeDatabaseOutage(const Reports& reports, Alerts& alerts) {
+  const auto reaches_database = [](const auto& one) {
+    const auto figures = FiguresIn(one.second);
+    return figures && figures->database_up == 1;
+  };
+  if (std::ranges::none_of(reports, reaches_database))
+    std::erase_if(alerts, [](const Alert& alert) { return alert.name == kDatabaseAway.name; });
+  alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
 }
 
 void JudgeObjects(const store::Picture& rows, const ClusterView& cluster,
@@ -206,8 +262,9 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
   JudgeObjects(cluster.rows, cluster.members, std::nullopt, alerts);
   JudgeNodes(cluster, alerts);
   JudgePacketLoss(cluster, alerts);
+  std::ranges::move(JudgeClocks(cluster.reports), std::back_inserter(alerts));
   if (cluster.rows_are_stale) {
-    alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
+    JudgeDatabaseOutage(cluster.reports, alerts);
   } else if (secrets_are_changing) {
     alerts.push_back(MakeAlert(kRotationUnfinished,
                                "secret rotation is unfinished, and the old secrets still work"));
@@ -216,6 +273,8 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
       alerts.push_back(MakeAlert(kRotationUnfinished,
                                  "still accepts the old secrets after a rotation", node.value));
   }
+  HideSymptomsOfLinks(cluster, alerts);
+  HideSymptoms(alerts);
   return alerts;
 }
 

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <map>
 #include <memory>
 #include <vector>
 
-#include "node/base/result.h"
 #include "node/cluster/cluster_view.h"
 #include "node/health/alerts.h"
+#include "node/health/report.h"
 #include "node/model/artifact.h"
 #include "node/store/cache/picture.h"
 
 namespace sf::health {
-
-/// Each node's own report, or why it gave none.
-using Reports = std::map<NodeId, Result<HealthView>>;
 
 struct ClusterState {
   const store::Picture& rows;

@@ -43,13 +43,19 @@ NodeFigures FiguresOf(const Values& is) {
           .timed_calls = number(is.calls.timed)};
 }
 
+double SecondsSince1970() {
+  return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
 }  // namespace
 
-void Monitor::TakeSample(Clock::time_point now) {
+Findings Monitor::TakeSample(Clock::time_point now) {
   Sample sample{now, read_()};
+  Findings found = Judge(sample);
   const std::lock_guard lock(mutex_);
   history_.push_front(std::move(sample));
   while (now - history_.back().time > thresholds::kRestartWindow) history_.pop_back();
+  return found;
 }
 
 Findings Monitor::Judge(const Sample& now) const {
@@ -59,7 +65,7 @@ Findings Monitor::Judge(const Sample& now) const {
 
 HealthView Monitor::Report(Clock::time_point now) const {
   const Sample sample{now, read_()};
-  HealthView report{.figures = ToApi(FiguresOf(sample.values))};
+  HealthView report{.figures = ToApi(FiguresOf(sample.values)), .time = SecondsSince1970()};
   for (const Finding& finding : Judge(sample)) {
     if (!finding.condition->is_notice)
       report.problems.emplace(finding.condition->name, finding.cause);
@@ -69,11 +75,15 @@ HealthView Monitor::Report(Clock::time_point now) const {
 
 HealthView Monitor::FullReport(Clock::time_point now) const {
   const Sample sample{now, read_()};
-  HealthView report{.figures = ToApi(FiguresOf(sample.values))};
-  report.lossy_peers = sample.values.networks.lossy_peers;
-  for (const auto& [condition, cause, detail] : Judge(sample)) {
+  HealthView report{.figures = ToApi(FiguresOf(sample.values)),
+                    .lossy_peers = sample.values.networks.lossy_peers,
+                    .unreached_peers = sample.values.networks.unreached_peers,
+                    .time = SecondsSince1970()};
+  for (const auto& [condition, cause, detail, aspects] : Judge(sample)) {
     auto& list = condition->is_notice ? report.notices : report.problems;
     list.emplace(condition->name, detail.empty() ? cause : fmt::format("{}; {}", cause, detail));
+    for (const auto& [aspect, part] : aspects)
+      report.aspects[std::string(condition->name)][aspect] = fmt::format("{}; {}", cause, part);
   }
   return report;
 }
@@ -89,6 +99,7 @@ bool Monitor::Holds(const Condition* condition) {
 }
 
 void Monitor::AddMetrics(Metrics& metrics) {
+  metrics.Gauge("shakenfist_host_time_seconds", "The host's clock, since 1970.", SecondsSince1970);
   for (const Condition* const condition : Conditions()) {
     if (!condition->has_metric) continue;
     metrics.Gauge("shakenfist_condition", "1 if this node reports this problem or notice.",

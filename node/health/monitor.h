@@ -22,8 +22,9 @@ class Monitor {
   /// `read` must wait neither for the database nor for libvirt.
   explicit Monitor(std::function<Values()> read) : read_(std::move(read)) {}
 
-  /// Call a few times a minute: some problems show only in how a value changes.
-  void TakeSample(Clock::time_point now = Clock::now());
+  /// Call a few times a minute: some problems show only in how a value changes. Returns
+  /// the findings of the new sample.
+  Findings TakeSample(Clock::time_point now = Clock::now());
   /// The report names no object of a user.
   HealthView Report(Clock::time_point now = Clock::now()) const;
   /// This report also has the notices, and the details of the findings.

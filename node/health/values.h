@@ -28,6 +28,7 @@ struct Values {
     std::uint64_t dnsmasq_restarts = 0;
     bool mesh_encrypted = false;
     std::vector<std::string> lossy_peers = {};  ///< Only JudgeCluster() can tell who is at fault.
+    std::vector<std::string> unreached_peers = {};  ///< No full-size frame returns from these.
   };
   struct Host {
     unsigned cpus = 0;

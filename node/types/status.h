@@ -83,7 +83,11 @@ struct HealthView {
   nlohmann::json figures = nlohmann::json::object();
   std::map<std::string, std::string> notices = {};
   std::vector<std::string> lossy_peers = {};
+  std::vector<std::string> unreached_peers = {};
+  /// Splits problems by Alert::aspect. The inner values are the causes.
+  std::map<std::string, std::map<std::string, std::string>> aspects = {};
   std::string notifier = {};  ///< See notify::SenderState.
+  std::optional<double> time = {};
 };
 
 void ListApiFields(HealthView& view, auto field) {
@@ -92,7 +96,12 @@ void ListApiFields(HealthView& view, auto field) {
   field("notices", view.notices, {.about = "Only for other nodes", .omitted_if_unset = true});
   field("lossy_peers", view.lossy_peers,
         {.about = "Only for other nodes", .omitted_if_unset = true});
+  field("unreached_peers", view.unreached_peers,
+        {.about = "Only for other nodes", .omitted_if_unset = true});
+  field("aspects", view.aspects, {.about = "Only for other nodes", .omitted_if_unset = true});
   field("notifier", view.notifier, {.about = "Only for other nodes", .omitted_if_unset = true});
+  field("time", view.time,
+        {.about = "The node's clock, in seconds since 1970", .omitted_if_unset = true});
 }
 
 struct NodeStatus : NodeView {
@@ -148,7 +157,8 @@ void ListApiFields(StatusView& view, auto field) {
   field("used", view.used, {.omitted_if_unset = true});
   field("nodes", view.nodes, {.about = "Only for administrators", .omitted_if_unset = true});
   field("own_database", view.own_database,
-        {.about = "Whether sf-node setup created the database", .omitted_if_unset = true});
+        {.about = "Whether sf-node setup created the database; absent if the node does not know",
+         .omitted_if_unset = true});
   field("saved_at", view.saved_at,
         {.about = "The time of the last complete backup to a directory; 0: never",
          .omitted_if_unset = true});

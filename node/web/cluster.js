@@ -88,7 +88,7 @@ function dataFacts({ nodes, own_database: isManaged, saved_at: savedAt }) {
     : "daily, on each node with a replica";
   return facts([
     ["Database", `${up} of ${plural(replicas, "replica")} up`],
-    ["Database backups", isManaged ? daily : "not managed (external database)"],
+    ["Database backups", isManaged === false ? "not managed (external database)" : isManaged && daily],
     ["Last full backup", savedAt === 0 ? withCode("never; run `sudo sf-node backup --to DIRECTORY`") : savedAt && `${age(savedAt)} ago`],
     ["Mesh", all.length > 0 && all.every((one) => one.mesh_encrypted) ? "encrypted" : "not encrypted"],
   ]);

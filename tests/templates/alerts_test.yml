@@ -491,6 +491,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="ShakenFistReplicaDegraded"}', value: 1}
 
+  - name: a replica is desynced, and virtlogd hangs
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="ReplicaDesynced"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n2", name="VirtlogdHung"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistReplicaDesynced"}', value: 1}
+          - {labels: '{alertname="ShakenFistVirtlogdHung"}', value: 1}
+
+  - name: one node responds slowly, and then another one's clock jumps
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_host_time_seconds{job="shakenfist", instance="n1"}', values: '1000+60x20'}
+      - {series: 'shakenfist_host_time_seconds{job="shakenfist", instance="n2"}', values: '1000+60x9 2200+60x10'}
+      - {series: 'shakenfist_host_time_seconds{job="shakenfist", instance="n3"}', values: '1008+60x20'}
+      - {series: 'scrape_duration_seconds{job="shakenfist", instance="n3"}', values: '8x20'}
+      - {series: 'up{job="shakenfist", instance="n3"}', values: '1x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="ShakenFistClockWrong", instance="n2"}', value: 1}]
+
   - name: a node has lost the bridge of its guests
     interval: 1m
     input_series:

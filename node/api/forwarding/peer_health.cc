@@ -13,28 +13,48 @@
 namespace sf::api {
 namespace {
 
-/// Returns the report of a node. It is empty if the node's release makes no reports.
-Result<HealthView> AskOneForHealth(Context& api, const NodeId& node) {
-  constexpr std::chrono::milliseconds kReportTimeout{800};
-  if (node == api.self) return api.full_health_report();
+using std::chrono::steady_clock;
+using std::chrono::system_clock;
+
+/// The token is dated `ahead` of this node's clock. The report is empty if the node's release makes
+/// no reports.
+Result<health::Report> RequestReport(Context& api, const NodeId& node, system_clock::duration ahead,
+                                     std::chrono::milliseconds timeout) {
   http::Request request;
   request.method = "GET";
   request.target = endpoints::kCheckHealth.path;
   const std::string url = TRY(ApiUrlOf(*api.cluster(), node)) + request.target;
-  const std::string token =
-      api.node_tokens.Sign(request, Caller::System(), node, std::chrono::system_clock::now());
+  const auto sent_at = system_clock::now();
+  const auto began = steady_clock::now();
+  const std::string token = api.node_tokens.Sign(request, Caller::System(), node, sent_at + ahead);
   const HttpResponse answer = TRY(HttpClient().Request({.url = url,
                                                         .headers = {{"Authorization", token}},
                                                         .trust = {*api.authorities()},
-                                                        .timeout = kReportTimeout}));
-  return ReadAnswer<HealthView>(nlohmann::json::parse(answer.body, nullptr, false))
-      .value_or(HealthView());
+                                                        .timeout = timeout}));
+  const auto took = steady_clock::now() - began;
+  const auto body = nlohmann::json::parse(answer.body, nullptr, false);
+  health::Report report{ReadAnswer<HealthView>(body).value_or(HealthView())};
+  if (report.time) {
+    const auto most = std::chrono::duration<double>(*report.time) - sent_at.time_since_epoch();
+    report.clock = {most - took, most};
+  }
+  return report;
+}
+
+Result<health::Report> AskOneForHealth(Context& api, const NodeId& node) {
+  using namespace std::chrono_literals;
+  if (node == api.self) return health::Report{api.full_health_report(), health::ClockOffset()};
+  const health::Report report = TRY(RequestReport(api, node, 0s, 800ms));
+  if (!report.clock || report.clock->IsTolerable()) return report;
+  // The node may have refused the token for its date, and left out all that only nodes may see.
+  const auto ahead = std::chrono::duration_cast<system_clock::duration>(report.clock->Proven());
+  return RequestReport(api, node, ahead, 400ms).value_or(report);
 }
 
 }  // namespace
 
 health::Reports AskForHealth(Context& api, const std::vector<NodeRecord>& nodes) {
-  std::map<NodeId, std::future<Result<HealthView>>> requests;
+  std::map<NodeId, std::future<Result<health::Report>>> requests;
   for (const NodeRecord& node : nodes)
     requests[node.name] = std::async(std::launch::async, AskOneForHealth, std::ref(api), node.name);
   health::Reports reports;

@@ -59,13 +59,14 @@ StatusView ShowCluster(Context& api, const Call& call) {
   const auto [rows, reports, alerts] = CheckCluster(api);
   const auto cluster = api.cluster();
   StatusView status{.instances = std::ssize(rows->List(store::InstanceFilter{})),
-                    .own_database = !rows->cluster.database_hosts.empty(),
                     .saved_at = ToNumber<double>(rows->cluster.saved_at).value_or(0)};
+  // The rows that a daemon has recalled from its disk have neither of these settings.
+  if (!rows->cluster.id.empty()) status.own_database = !rows->cluster.database_hosts.empty();
   std::vector<NodeStatus>& nodes = status.nodes.emplace();
   for (NodeRecord node : rows->nodes) {
     CorrectState(node, *cluster);
     nodes.push_back({View(node, *cluster, rows->cluster),
-                     reports.at(node.name).value_or(HealthView()).figures});
+                     reports.at(node.name).value_or(health::Report()).figures});
   }
   AddAlerts(alerts, call.caller, status);
   return status;

@@ -42,6 +42,20 @@ std::string DescribeLastSave(std::optional<double> saved_at) {
   return fmt::format("Saved:      {} ago, with all files\n", AgeInWords(*saved_at));
 }
 
+std::string DescribeRoom(const NodeView& node) {
+  return fmt::format("{} CPUs, {:.1f} GB memory, {} GB disk", node.limit.cpus - node.used.cpus,
+                     static_cast<double>(node.limit.memory_mb - node.used.memory_mb) / 1024,
+                     node.limit.disk_gb - node.used.disk_gb);
+}
+
+std::string DescribeBackups(std::optional<bool> own_database, double missing, double replicas) {
+  if (!own_database) return "";
+  if (!*own_database) return "Backups:    not managed (external database)\n";
+  if (missing == 0) return "Backups:    daily, on each database replica\n";
+  return fmt::format("Backups:    today's backup is missing on {} of {} replicas\n", missing,
+                     replicas);
+}
+
 std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusView& status,
                             Style style) {
   constexpr double kGib = 1 << 30;
@@ -49,15 +63,13 @@ std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusVi
   std::vector<ListedNode> listed;
   for (const NodeStatus& node : nodes) {
     ListedNode& row = listed.emplace_back(ListedNode{static_cast<const NodeView&>(node)});
-    row.room =
-        fmt::format("{} CPUs, {:.1f} GB memory, {} GB disk", node.limit.cpus - node.used.cpus,
-                    static_cast<double>(node.limit.memory_mb - node.used.memory_mb) / 1024,
-                    node.limit.disk_gb - node.used.disk_gb);
     const auto figures = ReadAnswer<NodeFigures>(node.figures).value_or(NodeFigures());
     if (figures.host_cpus == 0) continue;
     row.load = fmt::format("{:.1f} of {}", figures.host_load, figures.host_cpus);
     row.memory = fmt::format("{:.1f} GB", figures.host_memory_available_bytes / kGib);
     row.disk = fmt::format("{:.0f} GB", figures.storage_free_bytes.value_or(0) / kGib);
+    // The capacity in a node's row is only as recent as its last write.
+    if (figures.database_up > 0 && figures.database_writable > 0) row.room = DescribeRoom(node);
     hosts = std::max(hosts, figures.database_hosts);
     copies = std::max(copies, figures.database_up * std::max(figures.database_replicas, 1.0));
     missing += figures.backup_missing;
@@ -70,12 +82,9 @@ std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusVi
                             {"FREE MEMORY", &ListedNode::memory},
                             {"FREE DISK", &ListedNode::disk},
                             {"ROOM FOR INSTANCES", &ListedNode::room}});
-  const std::string backups =
-      !status.own_database.value_or(false) ? "not managed (external database)"
-      : missing > 0 ? fmt::format("today's backup is missing on {} of {} replicas", missing, hosts)
-                    : "daily, on each database replica";
-  return fmt::format("{}\nDatabase:   {} of {} replicas ready\nBackups:    {}\n{}Mesh:       {}\n",
-                     Render(table, style, JsonText(ToApi(listed))), copies, hosts, backups,
+  return fmt::format("{}\nDatabase:   {} of {} replicas ready\n{}{}Mesh:       {}\n",
+                     Render(table, style, JsonText(ToApi(listed))), copies, hosts,
+                     DescribeBackups(status.own_database, missing, hosts),
                      DescribeLastSave(status.saved_at),
                      encrypted > 0 ? "encrypted" : "not encrypted");
 }

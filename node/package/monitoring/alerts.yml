@@ -27,6 +27,20 @@ groups:
             network or start them; one that is gone for good: `sf node delete`."
           row: "a node stops responding"
 
+      # The nodes are compared with their median, so the clock of Prometheus does not matter.
+      - alert: ShakenFistClockWrong
+        expr: |
+          abs(shakenfist_host_time_seconds - timestamp(shakenfist_host_time_seconds)
+              - scalar(quantile(0.5, shakenfist_host_time_seconds - timestamp(shakenfist_host_time_seconds))))
+          - scalar(max(scrape_duration_seconds{job="shakenfist"} and up == 1)) > 4
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "the clock of {{ $labels.instance }} differs from those of the other nodes"
+          description: "Nodes refuse each other's requests if their clocks differ by 10 s. Install chrony or
+            systemd-timesyncd there, and make sure that it reaches a time server."
+          row: "a node's clock is wrong"
+
       - alert: ShakenFistNoNetworkServices
         expr: sum(shakenfist_network_services_serving) == 0
         for: 1m
@@ -278,6 +292,16 @@ groups:
           description: "Its disk is full or slow, or it waits for another replica. `sf status` says which."
           row: "a database replica cannot catch up"
 
+      - alert: ShakenFistReplicaDesynced
+        expr: shakenfist_condition{name="ReplicaDesynced"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the database replica on {{ $labels.instance }} is desynced, because its disk is slow"
+          description: "If `sf instance usage` shows a guest that keeps the disk busy, stop it or set GUEST_IOPS.
+            Otherwise, see `dmesg` there."
+          row: "the disk under a replica of the database is very slow"
+
       - alert: ShakenFistTooFewReplicas
         expr: max(shakenfist_condition{name="TooFewReplicas"}) == 1
         for: 1m
@@ -470,6 +494,14 @@ groups:
           description: "Other nodes are preferred for new instances. `sf status` has the error."
           row: "a node cannot build instances"
 
+      - alert: ShakenFistVirtlogdHung
+        expr: shakenfist_condition{name="VirtlogdHung"} == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "virtlogd on {{ $labels.instance }} is hung, so no instance can start"
+          description: "Run `sudo systemctl restart virtlogd` there. Guests keep running."
+          row: "virtlogd hangs"
+
       - alert: ShakenFistNoProgress
         expr: shakenfist_condition{name="NoProgress"} == 1
         labels: {severity: ticket}
@@ -506,6 +538,6 @@ groups:
         expr: shakenfist_condition{name="DiskSlow"} == 1
         labels: {severity: notice}
         annotations:
-          summary: "a small write takes {{ $labels.instance }} over a second"
+          summary: "a small write takes over 0.25 s on {{ $labels.instance }}"
           description: "`sf instance usage` shows which guest keeps the disk busy. Otherwise see `dmesg` there."
           row: "a node's disk is very slow"

@@ -91,6 +91,7 @@ class MeshKeeper {
   /// Names the peers that fail the probes. It is empty if none does. Thread: any.
   std::string ProbeProblem() const { return prober_.problem(); }
   std::vector<std::string> LossyPeers() const { return prober_.lossy_peers(); }
+  std::vector<std::string> UnreachedPeers() const { return prober_.unreached_peers(); }
   /// Names a bridge of a LAN that guests here cannot use, if there is one. Thread: any.
   std::string LanProblem() const { return *lan_problem_.Read(); }
 

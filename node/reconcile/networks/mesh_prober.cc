@@ -17,7 +17,8 @@ MeshProber::MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metri
       socket_(net::ProbeSocket::Open(net::NodeLink::Of(settings.cluster_id).index)),
       rounds_(ThisRelease()) {
   metrics.Gauge("shakenfist_mesh_failing_peers",
-                "Living nodes that do not answer a full-size frame through the mesh.", failing_);
+                "Living nodes that do not answer a full-size frame through the mesh.",
+                [this] { return unreached_peers().size(); });
   metrics.Gauge("shakenfist_mesh_lossy_peers", "Living nodes whose probes keep losing some frames.",
                 [this] { return lossy_peers().size(); });
   if (!socket_) {
@@ -51,10 +52,13 @@ bool MeshProber::Tick(const ClusterView& view) {
   }
   lossy_peers_.Write(rounds_.LossyPeers());
   const auto faults = rounds_.Faults();
-  failing_ = faults.size();
   const std::string now = Describe(faults);
   if (now == problem()) return false;
   problem_.Write(now);
+  std::vector<std::string> unreached;
+  unreached.reserve(faults.size());
+  for (const auto& [node, fault] : faults) unreached.push_back(node.value);
+  unreached_peers_.Write(std::move(unreached));
   if (now.empty()) log::Info("frames cross the mesh again");
   if (!now.empty()) log::Warn("{}", now);
   return true;

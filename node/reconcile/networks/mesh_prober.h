@@ -38,6 +38,8 @@ class MeshProber {
   /// Names the peers that fail, and the likely cause. It is empty if none does. Thread: any.
   std::string problem() const { return *problem_.Read(); }
   std::vector<std::string> lossy_peers() const { return *lossy_peers_.Read(); }  ///< Thread: any.
+  /// Returns the peers that problem() names. Thread: any.
+  std::vector<std::string> unreached_peers() const { return *unreached_peers_.Read(); }
 
  private:
   void Read();
@@ -50,7 +52,7 @@ class MeshProber {
   ProbeRounds rounds_;
   Published<std::string> problem_;
   Published<std::vector<std::string>> lossy_peers_;
-  Count failing_ = 0;
+  Published<std::vector<std::string>> unreached_peers_;
 };
 
 }  // namespace sf::reconcile

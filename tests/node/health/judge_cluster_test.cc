@@ -10,6 +10,7 @@
 namespace sf::health {
 namespace {
 
+using namespace std::chrono_literals;
 using Lines = std::vector<std::string>;
 
 /// Three healthy nodes, of which n1 is the network node.
@@ -17,18 +18,25 @@ struct JudgedCluster {
   store::Picture rows;
   ClusterView members;
   Reports reports;
+  bool rows_are_stale = false;
 
   JudgedCluster() {
     for (const char* const name : {"n1", "n2", "n3"}) {
       rows.nodes.emplace_back().name = NodeId(name);
       members.members.emplace_back().name = NodeId(name);
-      reports[NodeId(name)] = HealthView();
+      reports[NodeId(name)] = Report();
     }
     members.role.holder = NodeId("n1");
   }
-  HealthView& ReportOf(const char* node) { return reports.at(NodeId(node)).value(); }
-  Summary Judge() const {
-    return Summarize(JudgeCluster({rows, false, members, reports}, false), Audience::kOperator);
+  Report& ReportOf(const char* node) { return reports.at(NodeId(node)).value(); }
+  Alerts Found() const { return JudgeCluster({rows, rows_are_stale, members, reports}, false); }
+  Summary Judge() const { return Summarize(Found(), Audience::kOperator); }
+  Lines Problems() const {
+    Lines lines;
+    for (const ProblemView& problem : Judge().problems) {
+      for (const std::string& cause : problem.causes) lines.push_back(problem.name + ": " + cause);
+    }
+    return lines;
   }
 };
 
@@ -67,7 +75,7 @@ TEST_CASE("JudgeCluster: the distance to the database explains slow requests") {
 
 TEST_CASE("JudgeCluster: packet loss is blamed on the node that all lossy pairs share") {
   JudgedCluster cluster;
-  const HealthView slowed{.problems = {{"ApiSlow", "slow"}}, .lossy_peers = {"n1"}};
+  const Report slowed{{.problems = {{"ApiSlow", "slow"}}, .lossy_peers = {"n1"}}};
   cluster.ReportOf("n2") = slowed;
   CHECK(cluster.Judge().problems.at(0).causes.size() == 2);
   cluster.ReportOf("n3") = slowed;
@@ -75,6 +83,67 @@ TEST_CASE("JudgeCluster: packet loss is blamed on the node that all lossy pairs 
   const auto problems = cluster.Judge().problems;
   REQUIRE(problems.size() == 1);
   CHECK(problems[0].causes == Lines{"n1: packets to or from n2, n3 are being lost"});
+}
+
+TEST_CASE("JudgeCluster: a link that drops large packets is not blamed on the service") {
+  JudgedCluster cluster;
+  cluster.reports[NodeId("n3")] = Fail(Code::kTimeout, "no response");
+  cluster.ReportOf("n1").problems = {{"MeshLosesFrames", "small"}};
+  cluster.ReportOf("n1").unreached_peers = {"n2"};
+  CHECK(cluster.Judge().problems.at(0).name == "NodeDown");
+  cluster.ReportOf("n1").unreached_peers = {"n3"};
+  CHECK(cluster.Problems() == Lines{"MeshLosesFrames: n1: small"});
+}
+
+TEST_CASE("JudgeCluster: a cause hides its symptoms, but not those of another node") {
+  JudgedCluster cluster;
+  cluster.ReportOf("n1").problems = {
+      {"VirtlogdHung", "hung"}, {"CannotBuild", "no"}, {"NothingReconciled", "no"}};
+  cluster.ReportOf("n2").problems = {{"CannotBuild", "no"}};
+  cluster.ReportOf("n3").problems = {{"ReplicaDegraded", "slow"}, {"ReplicaDesynced", "slow"}};
+  CHECK(cluster.Problems() ==
+        Lines{"ReplicaDesynced: n3: slow", "VirtlogdHung: n1: hung", "CannotBuild: n2: no"});
+}
+
+TEST_CASE("JudgeCluster: an outage of the database is one line, and Docker is not blamed") {
+  JudgedCluster cluster;
+  cluster.rows_are_stale = true;
+  for (const char* const node : {"n1", "n2", "n3"}) {
+    cluster.ReportOf(node).problems = {
+        {"DatabaseAway", "away"}, {"CannotServeNetworks", "no"}, {"ApiErrors", "503"}};
+  }
+  CHECK(cluster.Problems() == Lines{"DatabaseAway: the database is unavailable"});
+  cluster.ReportOf("n3") = {{.figures = {{"database_up", 1}}}};
+  CHECK(cluster.Problems().at(0) == "DatabaseAway: n1, n2: away");
+}
+
+TEST_CASE("JudgeCluster: each missing replica is one alert, also beside an older release") {
+  JudgedCluster cluster;
+  for (const char* const node : {"n1", "n2", "n3"})
+    cluster.ReportOf(node).problems = {{"DatabaseCopyMissing", "a and b"}};
+  CHECK(cluster.Problems() == Lines{"DatabaseCopyMissing: a and b"});
+  cluster.ReportOf("n2").aspects["DatabaseCopyMissing"] = {{"a", "only a"}, {"b", "only b"}};
+  CHECK(cluster.Found() == Alerts{{"DatabaseCopyMissing", "", "only a", false, "a"},
+                                  {"DatabaseCopyMissing", "", "only b", false, "b"}});
+}
+
+TEST_CASE("JudgeCluster: the clocks of the minority are wrong, even if that asks") {
+  JudgedCluster cluster;
+  cluster.ReportOf("n2").clock = ClockOffset();
+  cluster.ReportOf("n3").clock = {-601s, -600s};
+  cluster.ReportOf("n3").problems = {{"ApiErrors", "503"}};
+  CHECK(cluster.Problems() == Lines{"ClockWrong: n2: clock is 600 s ahead of that of n3",
+                                    "ClockWrong: n3: clock is 600 s behind that of n2"});
+  cluster.ReportOf("n1").clock = {-600s, -599s};
+  CHECK(cluster.Problems() == Lines{"ClockWrong: n2: clock is 599 s ahead of that of n1"});
+}
+
+TEST_CASE("JudgeCluster: a slow response is no wrong clock") {
+  JudgedCluster cluster;
+  cluster.ReportOf("n1").clock = ClockOffset();
+  cluster.ReportOf("n2").clock = {-30s, 0s};
+  cluster.ReportOf("n3").clock = {4s, 30s};
+  CHECK(cluster.Problems().empty());
 }
 
 }  // namespace

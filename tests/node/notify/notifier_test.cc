@@ -26,7 +26,7 @@ struct Site {
   int heartbeats = 0, failed_attempts = 0, checks = 0;
 
   Site() {
-    rows->cluster.notifications = EncodeTargets({.webhook = "http://a", .heartbeat = "http://b"});
+    rows->cluster.notifications = EncodeTargets({.webhook = {"http://a"}, .heartbeat = "http://b"});
     for (const char* const name : {"n1", "n2", "n3"}) {
       rows->nodes.emplace_back().name = NodeId(name);
       Start(name, {});
@@ -43,7 +43,7 @@ struct Site {
   health::Reports Ask(const std::vector<NodeRecord>& asked) {
     health::Reports reports;
     for (const NodeRecord& node : asked) {
-      reports[node.name] = HealthView{.notifier = nodes[node.name.value]->Report()};
+      reports[node.name] = health::Report{{.notifier = nodes[node.name.value]->Report()}};
       if (down.contains(node.name.value)) reports[node.name] = Fail(Code::kUnavailable, "down");
     }
     return reports;
@@ -205,7 +205,7 @@ TEST_CASE("Notifier: a new webhook gets the open problems, and none after --off"
   Site site;
   site.FillDisk("n1");
   CHECK(site.Pass(6).size() == 1);
-  site.rows->cluster.notifications = EncodeTargets({.webhook = "http://other"});
+  site.rows->cluster.notifications = EncodeTargets({.webhook = {"http://other"}});
   CHECK(site.Pass(1) == Titles{"n1: 1 new problem"});
   site.rows->cluster.notifications.clear();
   site.alerts.clear();
