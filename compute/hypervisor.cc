@@ -232,7 +232,7 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };
   auto started = link_->CallToStart(id, start);
-  if (!started) on_failed_start_();
+  on_start_(started.has_value());
   return started;
 }
 
@@ -242,7 +242,7 @@ Result<void> Hypervisor::Define(const InstanceId& id, const std::string& xml) {
     if (!domain) return LibvirtFailure("instance {} could not be defined", id);
     return {};
   });
-  if (!defined) on_failed_start_();
+  if (!defined) on_start_(false);
   return defined;
 }
 
@@ -279,7 +279,7 @@ Result<void> Hypervisor::PowerOn(const InstanceId& id) {
                          .done = {Power::kOn},
                          .act = &Create,
                          .starts_qemu = true});
-  if (!started) on_failed_start_();
+  on_start_(started.has_value());
   return started;
 }
 

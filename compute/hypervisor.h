@@ -71,8 +71,9 @@ class Hypervisor {
              std::chrono::milliseconds patience = std::chrono::seconds(15));
   ~Hypervisor();
 
-  /// `listener` is called after each failed Start(), Define() or PowerOn(). Set it before these.
-  void OnFailedStart(std::function<void()> listener) { on_failed_start_ = std::move(listener); }
+  /// `listener` is called after each Start() and PowerOn(), and after a failed Define(). Set it
+  /// before these.
+  void OnStart(std::function<void(bool succeeded)> listener) { on_start_ = std::move(listener); }
 
   Result<std::map<InstanceId, DomainState>> List();
   Result<DomainState> State(const InstanceId& id);
@@ -130,7 +131,7 @@ class Hypervisor {
 
  private:
   const std::shared_ptr<LibvirtLink> link_;  // shared with calls that are stuck
-  std::function<void()> on_failed_start_ = [] {};
+  std::function<void(bool)> on_start_ = [](bool) {};
 };
 
 }  // namespace sf::compute

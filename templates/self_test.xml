@@ -1,5 +1,6 @@
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- The domain by which a node tests libvirt and QEMU. It starts paused, so it needs nothing to boot. -->
+<!-- The domain by which a node tests libvirt and QEMU. It starts paused, so it needs nothing to boot.
+     It has the devices of a default instance in domain.xml, because each may need a module or a firmware file. -->
 <domain type='{{virt_type}}'>
   <name>{{name}}</name>
   <memory unit='MiB'>16</memory>
@@ -11,12 +12,21 @@
   {{/kvm}}
   <devices>
     <controller type='usb' model='none'/>
-    <graphics type='vnc'>
+    <controller type='virtio-serial'/>
+    <interface type='user'>
+      <model type='virtio'/>
+    </interface>
+    <serial type='null'/>
+    <graphics type='spice'>
       <listen type='none'/>
     </graphics>
     <video>
       <model type='{{video_model}}'/>
     </video>
-    <memballoon model='none'/>
+    <rng model='virtio'>
+      <backend model='random'>/dev/urandom</backend>
+    </rng>
+    <input type='tablet' bus='virtio'/>
+    <memballoon model='virtio'/>
   </devices>
 </domain>

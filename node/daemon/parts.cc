@@ -214,7 +214,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
              .prepare = std::bind_front(&reconcile::InstanceBuilder::PrepareStart, &builder),
              .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents),
              .own_addresses = &ReadOwnAddresses}) {
-  hypervisor.OnFailedStart([this] { build_check.NoteFailedStart(); });
+  hypervisor.OnStart(std::bind_front(&reconcile::BuildCheck::NoteStart, &build_check));
 }
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,

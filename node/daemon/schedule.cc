@@ -24,6 +24,12 @@ bool AllAlive(const ClusterView& view) {
   });
 }
 
+bool IsSlow(const health::Findings& findings) {
+  return std::ranges::any_of(findings, [](const health::Finding& finding) {
+    return finding.condition == &health::kOverloaded || finding.condition == &health::kDiskSlow;
+  });
+}
+
 /// Adapts work that has no result. Such a job stalls only if it hangs.
 JobScheduler::Work WithoutResult(std::function<void()> work) {
   return [run = std::move(work)] {
@@ -110,7 +116,9 @@ void Daemon::AddDatabaseJobs() {
 }
 
 void Daemon::AddHealthJobs() {
-  jobs_.Every(20s, {.name = "health"}, WithoutResult([this] { front_.monitor.TakeSample(); }));
+  jobs_.Every(20s, {.name = "health"}, WithoutResult([this] {
+                guests_.build_check.NoteSlowness(IsSlow(front_.monitor.TakeSample()));
+              }));
   jobs_
       .Every(1h, {.name = "first backup"},
              [this]() -> Result<void> {

@@ -37,6 +37,7 @@ sf_library(sf_reconcile
   networks/ipv6_keeper.cc
   images/repair_report.cc
   build_check.cc
+  self_test_schedule.cc
   stalled_steps.cc
   groups/port_health.cc
   networks/services_heartbeat.cc

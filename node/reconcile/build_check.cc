@@ -19,6 +19,7 @@ namespace {
 
 constexpr int kCheckTicks = 10;
 constexpr int kRecheckTicks = 2;
+constexpr int kSystemDisksTicks = 60;
 /// With this empty file, a restarted daemon goes on testing.
 constexpr const char* kSelfTestFailed = "self_test_failed";
 
@@ -50,6 +51,14 @@ Result<void> TestStorage(const std::filesystem::path& storage) {
   return {};
 }
 
+// libvirt also writes below /etc, but systemd makes that read-only for the daemon.
+Result<void> TestSystemDisks() {
+  for (const char* const directory : {"/", "/var/lib/libvirt/qemu", "/var/log/libvirt/qemu"}) {
+    if (Exists(directory)) TRY(TestDirectory(directory));
+  }
+  return {};
+}
+
 // If the storage refuses this, TestStorage() marks the node anyway.
 void RememberSelfTest(const std::filesystem::path& storage, bool has_passed) {
   if (has_passed) {
@@ -69,13 +78,17 @@ BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesyst
            [this, storage] {
              return [this, result = TestStorage(storage)] { OnStorageTested(result); };
            }),
+      system_disks_job_(
+          loop, workers, "system disks", kSystemDisksTicks / TestSpeedup(),
+          [this] { return [this, result = TestSystemDisks()] { OnSystemDisksTested(result); }; }),
       self_test_job_(loop, workers, "self-test", /*period_ticks=*/0,
                      [this, storage, run = std::move(self_test)] {
                        const Result<void> result = run();
                        RememberSelfTest(storage, result.has_value());
                        return [this, result] { OnSelfTested(result); };
-                     }),
-      wants_self_test_(Exists(storage / kSelfTestFailed)) {}
+                     }) {
+  if (Exists(storage / kSelfTestFailed)) self_tests_.NoteSuspicion();
+}
 
 void BuildCheck::Tick() {
   ticks_without_list_ = list_error_.Read()->empty() ? 0 : ticks_without_list_ + 1;
@@ -84,27 +97,33 @@ void BuildCheck::Tick() {
     storage_error_ = "a write to STORAGE_PATH is hanging";
   Publish();
   job_.Tick();
-  if (ticks_until_self_test_ > 0) --ticks_until_self_test_;
+  system_disks_job_.Tick();
+  self_tests_.Advance(TestSpeedup());
   StartSelfTestIfDue();
 }
 
-void BuildCheck::NoteFailedStart() {
-  loop_.Post([this] {
-    wants_self_test_ = true;
+void BuildCheck::NoteStart(bool succeeded) {
+  loop_.Post([this, succeeded] {
+    if (succeeded) return self_tests_.NoteStartedDomain();
+    self_tests_.NoteSuspicion();
     StartSelfTestIfDue();
   });
 }
 
+// The self-test decides, because a host may have a read-only root on purpose.
+void BuildCheck::OnSystemDisksTested(const Result<void>& result) {
+  if (system_disks_error_.Changes(result ? "" : result.error().message))
+    self_tests_.NoteSuspicion();
+}
+
 void BuildCheck::StartSelfTestIfDue() {
-  if (ticks_until_self_test_ > 0 || (!wants_self_test_ && self_test_error_.empty())) return;
-  wants_self_test_ = false;
-  ticks_until_self_test_ = kTicksBetweenSelfTests / TestSpeedup();
-  self_test_job_.Begin();
+  if (self_tests_.BeginIfDue(is_slow_)) self_test_job_.Begin();
 }
 
 void BuildCheck::OnSelfTested(const Result<void>& result) {
   if (result) log::Info("the self-test has passed");
-  self_test_error_ = result ? "" : result.error().message;
+  self_tests_.NoteResult(result.has_value(), is_slow_);
+  self_test_error_ = self_tests_.has_failed() ? result.error().message : "";
   Publish();
 }
 

@@ -2,6 +2,8 @@
 """A node whose real libvirt or QEMU cannot start domains finds that out, and steps back."""
 
 import contextlib
+import glob
+from collections.abc import Iterator
 
 from support.cluster import Node, slow, wait_for
 from support.small_disk import full_disk, small_disk
@@ -11,6 +13,15 @@ from support.three_nodes import ThreeNodes
 class HastyNode(Node):
     def start(self) -> None:
         super().start(SF_SPEEDUP="20")
+
+
+@contextlib.contextmanager
+def mounted(node: Node, source: str, path: str, options: str = "rw") -> Iterator[None]:
+    node.bed.run(node.host, "mount", "--bind", "-o", options, source, path)
+    try:
+        yield
+    finally:
+        node.bed.run(node.host, "umount", "--lazy", path)
 
 
 class SelfTest(ThreeNodes):
@@ -51,17 +62,30 @@ class SelfTest(ThreeNodes):
         self.check_steps_back(small_disk(self.sick, "/usr/share/seabios"), "BIOS")
 
     @slow
+    def test_a_read_only_system_disk_is_found_without_an_instance(self) -> None:
+        with mounted(self.sick, "/var/lib/libvirt/qemu", "/var/lib/libvirt/qemu", "ro"):
+            self.healthy.wait_problem(f"{self.sick.name}: cannot build instances; .*Read-only file system", 10)
+            wait_for(self.ranks_last, 5, "new instances go elsewhere", self.sick.tail)
+        wait_for(lambda: not self.ranks_last(), 10, "the node returns", self.sick.tail)
+
+    @slow
+    def test_no_spice_module_is_found_by_the_hourly_test(self) -> None:
+        module, = glob.glob("/usr/lib/*/qemu/ui-spice-core.so")
+        self.sick.stop()
+        self.addCleanup(self.sick.stop)
+        Node.start(self.sick, SF_SPEEDUP="300")
+        with mounted(self.sick, "/dev/null", module):
+            self.healthy.wait_problem(f"{self.sick.name}: cannot build instances; (?i:.*the self-test .*spice)", 30)
+        wait_for(lambda: "self-test" not in self.healthy.status()[1], 10, "the node returns", self.sick.tail)
+
+    @slow
     def test_no_video_firmware_also_after_a_restart(self) -> None:
-        firmware = "/usr/share/seabios/vgabios-cirrus.bin"
-        self.bed.run(self.sick.host, "mount", "--bind", "/dev/null", firmware)
-        try:
+        with mounted(self.sick, "/dev/null", "/usr/share/seabios/vgabios-cirrus.bin"):
             self.client.wait(self.client.create("first", placed_on=self.sick.name)["uuid"], "error")
             self.sick.wait_problem("the self-test .*vgabios", 10)
             self.sick.stop()
             self.sick.start()
             self.sick.wait_problem("the self-test .*vgabios", 10)
-        finally:
-            self.bed.run(self.sick.host, "umount", firmware)
         wait_for(lambda: "self-test" not in self.sick.status()[1], 10, "the node returns", self.sick.tail)
 
     @slow
