@@ -52,6 +52,24 @@ Result<std::string> ReadHttpTarget(const std::string& flag, const std::string& t
               flag);
 }
 
+Result<void> ApplyWebhookFlags(const NotifyFlags& flags, notify::Webhook& webhook) {
+  if (flags.webhook) webhook = {.url = TRY(ReadHttpTarget("--webhook", *flags.webhook))};
+  if (!flags.format) return {};
+  webhook.format = TRY(notify::ParseFormat(Lowered(*flags.format)));
+  if (webhook.url.empty()) return Fail(Code::kInvalid, "--format needs --webhook URL");
+  return {};
+}
+
+/// Teams accepts any body, so no delivery would show this mistake.
+void WarnOfWrongFormat(const notify::Webhook& webhook) {
+  const auto needed = notify::FormatNeededBy(webhook.url);
+  if (!needed || *needed == webhook.format) return;
+  fmt::print(stderr,
+             "Warning: this webhook will not show messages in the format {}. Run: sudo sf-node "
+             "notify --format {}\n",
+             NameOf(webhook.format), NameOf(*needed));
+}
+
 /// An address becomes part of mail headers and SMTP commands.
 Result<void> CheckMailAddress(std::string_view address) {
   const auto is_plain = [](char c) { return c > ' ' && c <= '~'; };
@@ -66,6 +84,7 @@ Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
   if (!flags.mail.empty()) targets.recipients.clear();
   if (flags.mail.size() == 1 && flags.mail.front() == kNoTarget) {
     targets.smtp = {};
+    targets.from.clear();
     return {};
   }
   for (const std::string& address : flags.mail)
@@ -74,7 +93,14 @@ Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
   if (flags.smtp) server = TRY(ParseMailServer(TRY(ReadUrlArgument("--smtp", *flags.smtp))));
   if (targets.recipients.empty() != server.url.empty())
     return Fail(Code::kInvalid, "mail needs both --mail ADDRESS and --smtp URL");
-  if (server.user.find('@') != std::string::npos) TRY(CheckMailAddress(server.user));
+  if (flags.from && server.url.empty())
+    return Fail(Code::kInvalid, "--from needs --mail ADDRESS and --smtp URL");
+  if (flags.from) targets.from = *flags.from == kNoTarget ? "" : Trimmed(*flags.from);
+  if (!targets.from.empty()) {
+    TRY(CheckMailAddress(targets.from));
+  } else if (server.user.find('@') != std::string::npos) {
+    TRY(CheckMailAddress(server.user));
+  }
   if (!server.user.empty() && server.password.empty())
     server.password = TRY(ReadSecretLine("the SMTP password"));
   return {};
@@ -89,8 +115,10 @@ void PrintChannels(const Config& config, const Targets& targets) {
     const notify::ChannelLog& sent = state.ledger.channels[channel.id];
     if (sent.sent_at > 0) fmt::print("  last sent: {:%F %T} UTC\n", fmt::gmtime(sent.sent_at));
     for (const auto& [key, alert] : sent.reported)
-      fmt::print("  reported: {}{}{}\n", alert.name, alert.subject.empty() ? "" : " on ",
-                 alert.subject);
+      fmt::print("  reported: {}{}{}{}\n", alert.name, alert.subject.empty() ? "" : " on ",
+                 alert.subject, alert.aspect.empty() ? "" : " (" + alert.aspect + ")");
+    if (channel.kind == notify::Channel::Kind::kHeartbeat && state.pauses_heartbeat)
+      fmt::print("  PAUSED: a message has failed at every target for 15 minutes\n");
     if (state.failures.contains(channel.id))
       fmt::print("  FAILED: {}\n", state.failures[channel.id].error);
   }
@@ -119,13 +147,14 @@ Result<void> ChangeTargets(const Invocation& invocation) {
   const auto store = OpenStore(invocation.config);
   const std::string before = TRY(store->cluster.GetOrMake(store::kNotifications, ""));
   Targets targets = invocation.off ? Targets() : notify::DecodeTargets(before);
-  if (flags.webhook) targets.webhook = TRY(ReadHttpTarget("--webhook", *flags.webhook));
+  TRY(ApplyWebhookFlags(flags, targets.webhook));
   TRY(ApplyMailFlags(flags, targets));
   if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
   const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
   if (setting.size() > kMaxSettingBytes)
     return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in total",
                 kMaxSettingBytes);
+  WarnOfWrongFormat(targets.webhook);
   if (const auto tested = flags.test ? TestChannels(invocation.config, targets) : Result<void>();
       !tested)
     return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);
@@ -149,9 +178,11 @@ Result<Targets> ReadTargets(const Config& config) {
 
 Result<void> Notify(const Invocation& invocation) {
   const NotifyFlags& flags = invocation.notify;
-  if (invocation.off || flags.webhook || flags.smtp || flags.heartbeat || !flags.mail.empty())
+  if (invocation.off || flags.webhook || flags.format || flags.smtp || flags.from ||
+      flags.heartbeat || !flags.mail.empty())
     return ChangeTargets(invocation);
   const Targets targets = TRY(ReadTargets(invocation.config));
+  WarnOfWrongFormat(targets.webhook);
   if (flags.test) return TestChannels(invocation.config, targets);
   PrintChannels(invocation.config, targets);
   return {};

@@ -4,5 +4,6 @@ sf_library(sf_notify
   ledger.cc
   message.cc
   notifier.cc
-  sender_state.cc)
+  sender_state.cc
+  webhook.cc)
 target_link_libraries(sf_notify PUBLIC sf_health sf_protocols sf_store sf_base)

@@ -28,10 +28,15 @@ std::string EncodeMailBody(std::string_view text) {
   return lines;
 }
 
-Mail ComposeMail(const Targets& targets, const Message& message, const Sender& sender) {
+const std::string& SenderAddress(const Targets& targets) {
+  if (!targets.from.empty()) return targets.from;
   // Most providers accept only the account's own address as the sender.
   const std::string& user = targets.smtp.user;
-  const std::string& from = user.find('@') != std::string::npos ? user : targets.recipients.front();
+  return user.find('@') != std::string::npos ? user : targets.recipients.front();
+}
+
+Mail ComposeMail(const Targets& targets, const Message& message, const Sender& sender) {
+  const std::string& from = SenderAddress(targets);
   return {from, targets.recipients,
           fmt::format("From: Shaken Fist <{}>\r\n"
                       "To: {}\r\n"
@@ -49,14 +54,26 @@ Mail ComposeMail(const Targets& targets, const Message& message, const Sender& s
           /*needs_all_recipients=*/message.kind == Message::Kind::kTest};
 }
 
+/// Each format has a field of its own, so a release that lacks the format sees no webhook.
+std::string FieldOf(Webhook::Format format) {
+  return format == Webhook::Format::kSlack ? "webhook" : fmt::format("{}_webhook", NameOf(format));
+}
+
+Webhook DecodeWebhook(const nlohmann::json& fields) {
+  const auto format = ParseFormat(TextAt(fields, "format")).value_or(Webhook::Format::kSlack);
+  return {fields.value(FieldOf(format), ""), format};
+}
+
 }  // namespace
 
 std::string EncodeTargets(const Targets& targets) {
-  return JsonText({{"webhook", targets.webhook},
+  return JsonText({{FieldOf(targets.webhook.format), targets.webhook.url},
+                   {"format", NameOf(targets.webhook.format)},
                    {"recipients", targets.recipients},
                    {"smtp_url", targets.smtp.url},
                    {"smtp_user", targets.smtp.user},
                    {"smtp_password", targets.smtp.password},
+                   {"from", targets.from},
                    {"heartbeat", targets.heartbeat}});
 }
 
@@ -64,10 +81,11 @@ Targets DecodeTargets(const std::string& setting) {
   if (setting.empty()) return {};
   try {
     const auto fields = nlohmann::json::parse(setting);
-    return {.webhook = TextAt(fields, "webhook"),
+    return {.webhook = DecodeWebhook(fields),
             .recipients = fields.value("recipients", std::vector<std::string>()),
             .smtp = {TextAt(fields, "smtp_url"), TextAt(fields, "smtp_user"),
                      TextAt(fields, "smtp_password")},
+            .from = TextAt(fields, "from"),
             .heartbeat = TextAt(fields, "heartbeat")};
   } catch (const nlohmann::json::exception&) {
     return {};
@@ -77,17 +95,24 @@ Targets DecodeTargets(const std::string& setting) {
 std::vector<Channel> ChannelsOf(const Targets& targets) {
   constexpr std::size_t kIdBytes = 16;
   std::vector<Channel> channels;
-  const auto add = [&](Channel::Kind kind, std::string_view name, const std::string& target,
-                       const std::string& destination) {
-    if (!target.empty())
-      channels.push_back(
-          {kind, name, destination, HexDigest(std::string(name) + target, kIdBytes)});
-  };
-  const std::string to = fmt::to_string(fmt::join(targets.recipients, ", "));
-  add(Channel::Kind::kWebhook, "webhook", targets.webhook, OriginOf(targets.webhook) + "/...");
-  add(Channel::Kind::kMail, "mail", to, to + " via " + targets.smtp.url);
-  add(Channel::Kind::kHeartbeat, "heartbeat", targets.heartbeat,
-      OriginOf(targets.heartbeat) + "/...");
+  const auto id_of = [](const std::string& readers) { return HexDigest(readers, kIdBytes); };
+  if (const auto& [url, format] = targets.webhook; !url.empty()) {
+    channels.push_back({Channel::Kind::kWebhook, "webhook",
+                        fmt::format("{}/... ({})", OriginOf(url), NameOf(format)),
+                        id_of(FieldOf(format) + url)});
+  }
+  if (!targets.recipients.empty()) {
+    const std::string to = fmt::to_string(fmt::join(targets.recipients, ", "));
+    channels.push_back(
+        {Channel::Kind::kMail, "mail",
+         fmt::format("{} via {}, from {}", to, targets.smtp.url, SenderAddress(targets)),
+         id_of("mail" + to)});
+  }
+  if (!targets.heartbeat.empty()) {
+    channels.push_back({Channel::Kind::kHeartbeat, "heartbeat",
+                        OriginOf(targets.heartbeat) + "/...",
+                        id_of("heartbeat" + targets.heartbeat)});
+  }
   return channels;
 }
 
@@ -96,8 +121,7 @@ Result<void> Deliver(const Targets& targets, Channel::Kind kind, const Message& 
   if (kind == Channel::Kind::kHeartbeat) return PingUrl(targets.heartbeat, stop);
   if (kind == Channel::Kind::kMail)
     return SendMail(targets.smtp, ComposeMail(targets, message, sender), stop);
-  return PostJson(targets.webhook, JsonText({{"text", TextOf(message, sender, Markup::kChat)}}),
-                  stop);
+  return PostMessage(targets.webhook, message, sender, stop);
 }
 
 }  // namespace sf::notify

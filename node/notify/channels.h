@@ -9,15 +9,17 @@
 
 #include "node/base/result.h"
 #include "node/notify/message.h"
+#include "node/notify/webhook.h"
 #include "node/protocols/delivery.h"
 
 namespace sf::notify {
 
 /// The cluster setting store::kNotifications. An empty field is off. It has secrets.
 struct Targets {
-  std::string webhook = {};
+  Webhook webhook = {};
   std::vector<std::string> recipients = {};
   MailServer smtp = {};
+  std::string from = {};  ///< of the mail; empty: the default
   std::string heartbeat = {};
 };
 

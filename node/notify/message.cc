@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -25,9 +26,13 @@ std::string_view DefangedCharacter(std::string_view character, bool is_in_url) {
   }
 }
 
-std::string Section(std::string_view heading, const health::Alerts& alerts, Markup markup,
-                    bool with_remedies = true) {
+enum class Detail : std::uint8_t { kNames, kCauses, kRemedies };
+
+std::string Section(std::string_view heading, health::Alerts alerts, Markup markup, Detail detail) {
   if (alerts.empty()) return "";
+  if (detail == Detail::kNames) {
+    for (health::Alert& alert : alerts) alert.cause = "...";
+  }
   const std::string_view quote = markup == Markup::kChat ? "`" : "";
   const health::Summary summary = health::Summarize(alerts, health::Audience::kOperator);
   std::string text = fmt::format("\n{}:\n", heading);
@@ -35,10 +40,19 @@ std::string Section(std::string_view heading, const health::Alerts& alerts, Mark
     for (const ProblemView& problem : *list) {
       for (const std::string& cause : problem.causes)
         text += fmt::format("- {0}: {1}{2}{1}\n", problem.name, quote, cause);
-      if (with_remedies && !problem.remedy.empty()) text += fmt::format("  {}\n", problem.remedy);
+      if (detail == Detail::kRemedies && !problem.remedy.empty())
+        text += fmt::format("  {}\n", problem.remedy);
     }
   }
   return text;
+}
+
+std::string Sections(const Message& message, Markup markup, Detail detail) {
+  return Section("New", message.started, markup, detail) +
+         Section("Resolved", message.resolved, markup, std::min(detail, Detail::kCauses)) +
+         Section("Still open", message.still_open, markup, detail) +
+         Section("Absent now, but may return", message.may_return, markup, detail) +
+         Section("Notices", message.notices, markup, detail);
 }
 
 }  // namespace
@@ -72,19 +86,24 @@ std::string TitleOf(const Message& message, const Sender& sender) {
   count(message.started, "new problem");
   count(message.resolved, "resolved problem");
   count(message.still_open, "open problem");
+  count(message.may_return, "intermittent problem");
   count(message.notices, "notice");
   return fmt::format("Shaken Fist {}: {}", sender.cluster, fmt::join(parts, ", "));
 }
 
-std::string TextOf(const Message& message, const Sender& sender, Markup markup) {
-  constexpr std::size_t kMaxBytes = 15'000;
-  std::string text = TitleOf(message, sender) + "\n" + Section("New", message.started, markup) +
-                     Section("Resolved", message.resolved, markup, /*with_remedies=*/false) +
-                     Section("Still open", message.still_open, markup) +
-                     Section("Notices", message.notices, markup);
-  if (text.size() > kMaxBytes) text.erase(text.rfind('\n', kMaxBytes)).append("\n- and more\n");
-  return text +
-         fmt::format("\nSent by node {}. `sf status` shows the current state.\n", sender.node);
+std::string TextOf(const Message& message, const Sender& sender, Markup markup,
+                   std::size_t max_bytes) {
+  constexpr std::string_view kCutMark = "\n- and more\n";
+  const std::string title = TitleOf(message, sender) + "\n";
+  const std::string footer =
+      fmt::format("\nSent by node {}. `sf status` shows the current state.\n", sender.node);
+  std::string text;
+  for (const Detail detail : {Detail::kRemedies, Detail::kCauses, Detail::kNames}) {
+    text = title + Sections(message, markup, detail);
+    if (text.size() + footer.size() <= max_bytes) return text + footer;
+  }
+  text.erase(text.rfind('\n', max_bytes - footer.size() - kCutMark.size()));
+  return text.append(kCutMark).append(footer);
 }
 
 }  // namespace sf::notify

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@ struct Message {
   health::Alerts started = {};
   health::Alerts resolved = {};
   health::Alerts still_open = {};
+  health::Alerts may_return = {};  ///< These are absent, but not yet resolved.
   health::Alerts notices = {};
 };
 
@@ -33,7 +35,9 @@ std::string TitleOf(const Message& message, const Sender& sender);
 
 enum class Markup : std::uint8_t { kPlain, kChat };
 
-/// The alerts must have Defanged() causes. The text fits into one post of Mattermost.
-std::string TextOf(const Message& message, const Sender& sender, Markup markup);
+/// The alerts must have Defanged() causes. To fit into `max_bytes`, the text leaves out the
+/// remedies, then the causes, and then its last lines.
+std::string TextOf(const Message& message, const Sender& sender, Markup markup,
+                   std::size_t max_bytes = SIZE_MAX);
 
 }  // namespace sf::notify

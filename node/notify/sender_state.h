@@ -14,12 +14,14 @@ struct Failure {
   std::string error = {};
   Seconds last_at = 0;
   Seconds pause = 0;  ///< until this node retries
+  Seconds since = 0;  ///< when the first of these attempts failed
 };
 
 /// A node's state as a sender. Other nodes get it with its health report. It has no secrets.
 struct SenderState {
   Ledger ledger = {};
   std::map<std::string, Failure> failures = {};  ///< of this node, by Channel::id
+  bool pauses_heartbeat = false;
 };
 
 std::string EncodeState(const SenderState& state);

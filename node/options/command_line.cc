@@ -198,26 +198,32 @@ void AddBackupCommands(CLI::App& app, CommandLine& line) {
 void AddNotifyCommand(CLI::App& app, CommandLine& line) {
   auto* const notify = app.add_subcommand(
       "notify", "Report the cluster's problems by chat or mail. Without options, show the state.");
-  const auto add_url = [&](const char* flag, std::optional<std::string>& url, const char* help) {
-    const auto keep = [&url](const std::string& text) { url = text; };
-    return notify->add_option_function<std::string>(flag, keep, help)->type_name("URL");
+  const auto add = [&](const char* flag, const char* type, std::optional<std::string>& value,
+                       const char* help) {
+    const auto keep = [&value](const std::string& text) { value = text; };
+    return notify->add_option_function<std::string>(flag, keep, help)->type_name(type);
   };
-  auto* const webhook = add_url("--webhook", line.notify.webhook,
-                                "post messages to this incoming webhook of Slack or Mattermost");
+  auto* const webhook = add("--webhook", "URL", line.notify.webhook, "post messages to this URL");
+  auto* const format = add("--format", "FORMAT", line.notify.format,
+                           "the webhook's format: slack (default; also for Mattermost), discord, "
+                           "teams, gotify, or text (for ntfy)");
   auto* const mail =
       notify->add_option("--mail", line.notify.mail, "mail messages to these addresses")
           ->type_name("ADDRESS")
           ->delimiter(',');
-  auto* const smtp = add_url("--smtp", line.notify.smtp,
-                             "the mail server: smtps://USER@HOST, or smtp://USER@HOST:587 for "
-                             "STARTTLS; the password is read from standard input");
-  auto* const heartbeat = add_url(
-      "--heartbeat", line.notify.heartbeat,
-      "request this URL every five minutes, so that an outside monitor notices a dead cluster");
+  auto* const smtp = add("--smtp", "URL", line.notify.smtp,
+                         "the mail server: smtps://USER@HOST, or smtp://USER@HOST:587 for "
+                         "STARTTLS; the password is read from standard input");
+  auto* const from = add("--from", "ADDRESS", line.notify.from,
+                         "the sender of the mail (default: the SMTP user if that is an address, or "
+                         "else the first recipient)");
+  auto* const heartbeat =
+      add("--heartbeat", "URL", line.notify.heartbeat,
+          "request this URL every five minutes, so that an outside monitor notices a dead cluster");
   auto* const test = notify->add_flag("--test", line.notify.test,
                                       "send a test message and a heartbeat from this host");
   notify->add_flag("--off", line.off, "stop all notifications, and delete their settings")
-      ->excludes(webhook, mail, smtp, heartbeat, test);
+      ->excludes(webhook, format, mail, smtp, from, heartbeat, test);
 }
 
 void AddSecurityCommands(CLI::App& app, CommandLine& line) {

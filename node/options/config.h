@@ -146,7 +146,7 @@ enum class Command {
 
 /// The flags of `sf-node notify`, as they were typed.
 struct NotifyFlags {
-  std::optional<std::string> webhook, smtp, heartbeat;
+  std::optional<std::string> webhook, format, smtp, from, heartbeat;
   std::vector<std::string> mail;
   bool test = false;
 };

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/protocols/delivery.h"
 
+#include <algorithm>
 #include <memory>
 #include <system_error>
+#include <utility>
 
+#include "node/base/terminal_text.h"
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
 #include "node/protocols/curl_handle.h"
 
 namespace sf {
@@ -15,8 +20,77 @@ std::string Unescaped(const std::string& text) {
   return plain ? plain.get() : "";
 }
 
-std::size_t Discard(char* /*bytes*/, std::size_t /*size*/, std::size_t count, void* /*context*/) {
-  return count;
+/// Collects a server's response, in order to quote it.
+class Reply {
+ public:
+  /// Earlier secrets are removed first.
+  explicit Reply(std::vector<std::string> secrets) : secrets_(std::move(secrets)) {}
+
+  // These are callbacks of libcurl.
+  static std::size_t OnBody(char* bytes, std::size_t /*size*/, std::size_t count, void* reply) {
+    constexpr std::size_t kMaxBytes = 16'384;
+    std::string& text = static_cast<Reply*>(reply)->text_;
+    text.append(bytes, std::min(count, kMaxBytes - text.size()));
+    return count;
+  }
+  static std::size_t OnSmtpLine(char* bytes, std::size_t /*size*/, std::size_t count, void* reply) {
+    const std::string_view line(bytes, count);
+    std::string& text = static_cast<Reply*>(reply)->text_;
+    const bool is_refusal = line.starts_with('4') || line.starts_with('5');
+    // All lines of one reply begin with its code.
+    if (is_refusal && !text.starts_with(line.substr(0, 3))) text = line;
+    return count;
+  }
+
+  /// Returns it without secrets and control characters.
+  std::string FirstLine() const;
+
+ private:
+  const std::vector<std::string> secrets_;
+  std::string text_;
+};
+
+std::string Reply::FirstLine() const {
+  constexpr std::size_t kMaxBytes = 200;
+  constexpr std::string_view kMask = "***";
+  const std::string_view all = Trimmed(text_);
+  std::string masked(all.substr(0, all.find_first_of("\r\n")));
+  for (const std::string& secret : secrets_) {
+    if (secret.empty()) continue;
+    for (std::size_t at = 0; (at = masked.find(secret, at)) != std::string::npos;
+         at += kMask.size())
+      masked.replace(at, secret.size(), kMask);
+  }
+  std::string line;
+  for (std::string_view rest = masked; !rest.empty();) {
+    if (line.size() >= kMaxBytes) return line + "...";
+    const auto [code, size] = FirstCharacter(rest).value_or(Utf8Character{' ', 1});
+    const bool is_blank = code <= ' ' || code == 0x7f || UnicodeControlLength(rest) > 0;
+    line += is_blank ? " " : rest.substr(0, size);
+    rest.remove_prefix(size);
+  }
+  return line;
+}
+
+/// A server may echo the path of a URL, or only the token in it. Short parts are mostly words.
+std::vector<std::string> SecretsOfUrl(const std::string& url) {
+  constexpr std::size_t kMinTokenBytes = 8;
+  const auto part = [&](CURLUPart which) { return PartOfUrl(url.c_str(), which); };
+  const std::string path = part(CURLUPART_PATH), query = part(CURLUPART_QUERY);
+  std::vector<std::string> secrets = {path == "/" ? "" : path, query, part(CURLUPART_PASSWORD)};
+  const std::string target = path + "?" + query;
+  for (std::size_t begin = 0, end = 0; begin < target.size(); begin = end + 1) {
+    end = std::min(target.find_first_of("/?&=", begin), target.size());
+    if (end - begin >= kMinTokenBytes) secrets.push_back(target.substr(begin, end - begin));
+  }
+  for (std::size_t i = secrets.size(); i-- > 0;) secrets.push_back(Unescaped(secrets[i]));
+  return secrets;
+}
+
+/// The password, also as the mechanisms PLAIN and LOGIN send it.
+std::vector<std::string> SecretsOfLogin(const MailServer& server) {
+  return {EncodeBase64('\0' + server.user + '\0' + server.password), EncodeBase64(server.password),
+          server.password};
 }
 
 std::size_t ReadMailText(char* buffer, std::size_t size, std::size_t count, void* context) {
@@ -30,11 +104,12 @@ int IsStopped(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::stop_token*>(stop)->stop_requested() ? 1 : 0;
 }
 
-Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
+Result<void> Transfer(CurlHandle& handle, Reply& reply, const std::stop_token& stop) {
   constexpr long kTimeoutSeconds = 15;
   handle.Set(CURLOPT_TIMEOUT, kTimeoutSeconds);
   handle.Set(CURLOPT_USERAGENT, "shakenfist");
-  handle.Set(CURLOPT_WRITEFUNCTION, &Discard);
+  handle.Set(CURLOPT_WRITEFUNCTION, &Reply::OnBody);
+  handle.Set(CURLOPT_WRITEDATA, &reply);
   handle.Set(CURLOPT_XFERINFOFUNCTION, &IsStopped);
   handle.Set(CURLOPT_XFERINFODATA, &stop);
   handle.Set(CURLOPT_NOPROGRESS, 0L);
@@ -46,6 +121,8 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
   curl_easy_getinfo(handle.curl, CURLINFO_SIZE_UPLOAD_T, &sent_bytes);
   if (code == CURLE_OK && status / 100 == 2) return {};
   const auto fail = [](std::string_view why) { return Fail(Code::kUnavailable, "{}", why); };
+  const std::string line = reply.FirstLine();
+  const std::string quote = line.empty() ? "" : ": " + line;
   switch (code) {
     case CURLE_COULDNT_CONNECT:
       return fail("cannot connect: " + std::generic_category().message(static_cast<int>(error)));
@@ -54,7 +131,9 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
     case CURLE_SSL_CONNECT_ERROR: return fail("the TLS handshake failed; check scheme and port");
     case CURLE_USE_SSL_FAILED:
       return fail("the server does not offer STARTTLS, which is required to log in");
-    case CURLE_LOGIN_DENIED: return fail("the server refused the login");
+    case CURLE_LOGIN_DENIED:
+      if (status / 100 == 2) return fail("the server offers no login by PLAIN, LOGIN or CRAM-MD5");
+      return fail("the server refused the login" + quote);
     case CURLE_OPERATION_TIMEDOUT:
       if (sent_bytes > 0)
         return WithUnknownOutcome(fail("the server did not confirm the message in time"));
@@ -62,14 +141,22 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
     default: break;
   }
   if (code != CURLE_OK && status < 400) return fail(curl_easy_strerror(code));
-  return fail(fmt::format("the server responded with status {}", status));
+  return Fail(status == 400 || status == 413 ? Code::kInvalid : Code::kUnavailable,
+              "the server responded with status {}{}", status, quote);
 }
 
-curl_usessl TlsFor(const MailServer& server) {
-  if (!server.user.empty()) return CURLUSESSL_ALL;
-  // A local relay usually has a self-signed certificate.
-  const std::string host = PartOfUrl(server.url.c_str(), CURLUPART_HOST);
-  return host == "localhost" || host == "127.0.0.1" ? CURLUSESSL_NONE : CURLUSESSL_TRY;
+void SetTlsAndLogin(CurlHandle& handle, const MailServer& server) {
+  if (!server.user.empty()) {
+    handle.Set(CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
+    handle.Set(CURLOPT_USERNAME, server.user.c_str());
+    handle.Set(CURLOPT_PASSWORD, server.password.c_str());
+    // libcurl would prefer Kerberos and NTLM, which Exchange offers, and then fail.
+    handle.Set(CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5");
+  } else if (OriginOf(server.url).starts_with("smtp:")) {
+    handle.Set(CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_TRY));
+    handle.Set(CURLOPT_SSL_VERIFYPEER, 0L);
+    handle.Set(CURLOPT_SSL_VERIFYHOST, 0L);
+  }
 }
 
 }  // namespace
@@ -101,17 +188,24 @@ Result<MailServer> ParseMailServer(std::string_view url) {
 Result<void> PingUrl(const std::string& url, const std::stop_token& stop) {
   CurlHandle handle;
   handle.Begin(url, {});
-  return Transfer(handle, stop);
+  Reply reply(SecretsOfUrl(url));
+  TRY(Transfer(handle, reply, stop));
+  // healthchecks.io responds to the URL of an unknown check with 200.
+  if (const std::string line = reply.FirstLine(); line == "OK (not found)")
+    return Fail(Code::kNotFound, "the monitor does not know this URL: {}", line);
+  return {};
 }
 
-Result<void> PostJson(const std::string& url, const std::string& body,
-                      const std::stop_token& stop) {
-  const Slist headers(curl_slist_append(nullptr, "Content-Type: application/json"));
+Result<void> Post(const std::string& url, std::string_view content_type, const std::string& body,
+                  const std::stop_token& stop) {
+  const std::string header = fmt::format("Content-Type: {}", content_type);
+  const Slist headers(curl_slist_append(nullptr, header.c_str()));
   CurlHandle handle;
   handle.Begin(url, {});
   handle.Set(CURLOPT_HTTPHEADER, headers.get());
   handle.Set(CURLOPT_POSTFIELDS, body.c_str());
-  return Transfer(handle, stop);
+  Reply reply(SecretsOfUrl(url));
+  return Transfer(handle, reply, stop);
 }
 
 Result<void> SendMail(const MailServer& server, const Mail& mail, const std::stop_token& stop) {
@@ -122,18 +216,17 @@ Result<void> SendMail(const MailServer& server, const Mail& mail, const std::sto
   CurlHandle handle;
   handle.Begin(server.url, {});
   handle.Set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-  handle.Set(CURLOPT_USE_SSL, static_cast<long>(TlsFor(server)));
-  if (!server.user.empty()) {
-    handle.Set(CURLOPT_USERNAME, server.user.c_str());
-    handle.Set(CURLOPT_PASSWORD, server.password.c_str());
-  }
+  SetTlsAndLogin(handle, server);
   handle.Set(CURLOPT_MAIL_FROM, mail.from.c_str());
   handle.Set(CURLOPT_MAIL_RCPT, recipients.get());
   handle.Set(CURLOPT_MAIL_RCPT_ALLLOWFAILS, mail.needs_all_recipients ? 0L : 1L);
   handle.Set(CURLOPT_UPLOAD, 1L);
   handle.Set(CURLOPT_READFUNCTION, &ReadMailText);
   handle.Set(CURLOPT_READDATA, &rest);
-  return Transfer(handle, stop);
+  Reply reply(SecretsOfLogin(server));
+  handle.Set(CURLOPT_HEADERFUNCTION, &Reply::OnSmtpLine);
+  handle.Set(CURLOPT_HEADERDATA, &reply);
+  return Transfer(handle, reply, stop);
 }
 
 }  // namespace sf

@@ -8,9 +8,9 @@
 
 #include "node/base/result.h"
 
-// One-way messages to an operator's servers. Certificates are verified. The URLs are secrets, so
-// errors quote neither them nor a server's response. Each call blocks for at most 15 s. If the
-// message was sent by then, the error has outcome_unknown.
+// One-way messages to an operator's servers. An error quotes the first line of a refusal, without
+// the secrets of the URL or the login. Each call blocks for at most 15 s. If the message was sent
+// by then, the error has outcome_unknown.
 namespace sf {
 
 struct MailServer {
@@ -32,11 +32,14 @@ std::string OriginOf(const std::string& url);
 /// Reads smtp[s]://[USER[:PASSWORD]@]HOST[:PORT]. The login may have @ and %-escapes.
 Result<MailServer> ParseMailServer(std::string_view url);
 
-/// These succeed for a status of 2xx.
+/// Succeeds for a status of 2xx, unless the body says that the monitor does not know the URL.
 Result<void> PingUrl(const std::string& url, const std::stop_token& stop);
-Result<void> PostJson(const std::string& url, const std::string& body, const std::stop_token& stop);
+/// Succeeds for a status of 2xx. kInvalid: the server has refused this body, by a 400 or 413.
+Result<void> Post(const std::string& url, std::string_view content_type, const std::string& body,
+                  const std::stop_token& stop);
 
-/// A login is sent only with TLS.
+/// smtps:// and a login need TLS with a verified certificate. Otherwise, the mail is encrypted if
+/// the server offers that, with any certificate, as between mail servers (RFC 7435).
 Result<void> SendMail(const MailServer& server, const Mail& mail, const std::stop_token& stop);
 
 }  // namespace sf

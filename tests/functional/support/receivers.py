@@ -15,6 +15,19 @@ import threading
 from aiosmtpd.smtp import SMTP, AuthResult
 
 USER, PASSWORD = "cloud@example.org", "hunter 2%41@ü"
+LOCAL = "local@example.org"  # Mail to this address needs no login.
+
+
+class Exchange(SMTP):
+    """Offers the mechanisms of Microsoft's server, of which only LOGIN works with a password alone."""
+
+    def __init__(self, *arguments: object, **options: object) -> None:
+        super().__init__(*arguments, auth_exclude_mechanism=["PLAIN"], **options)
+
+    async def auth_GSSAPI(self, _server, _arguments) -> AuthResult:
+        return AuthResult(success=False, handled=False)
+
+    auth_NTLM = auth_GSSAPI
 
 
 class Hook(http.server.BaseHTTPRequestHandler):
@@ -44,6 +57,7 @@ class Receivers:
         self.posts: list[str] = []
         self.heartbeats: list[str] = []  # the addresses of the senders
         self.mails: list[email.message.EmailMessage] = []
+        self.envelopes: list[tuple[str, bool]] = []  # the sender of each mail, and whether it used STARTTLS
         self.refused: set[str] = set()  # These addresses get a 503.
         tls = self.make_certificate()
         self.web = http.server.ThreadingHTTPServer((address, 0), Hook)
@@ -55,6 +69,8 @@ class Receivers:
         self.smtps = self.listen(tls, auth_require_tls=False)
         self.starttls = self.listen(None, tls_context=tls)
         self.without_tls = self.listen(None, auth_require_tls=False)
+        self.exchange = self.listen(None, Exchange, tls_context=tls).replace(USER, "apikey")
+        self.relay = self.listen(None, tls_context=tls).replace(f"{USER}@", "")
         for serve in (self.web.serve_forever, self.loop.run_forever):
             threading.Thread(target=serve, daemon=True).start()
 
@@ -68,13 +84,14 @@ class Receivers:
             tls.load_cert_chain(f"{directory}/cert", f"{directory}/key")
         return tls
 
-    def listen(self, tls: ssl.SSLContext | None, **options: object) -> str:
+    def listen(self, tls: ssl.SSLContext | None, kind: type[SMTP] = SMTP, **options: object) -> str:
         """Starts a mail server, and returns its URL."""
         def log_in(_server, _session, _envelope, _mechanism, login) -> AuthResult:
-            return AuthResult(success=tuple(login) == (USER.encode(), PASSWORD.encode()), handled=False)
+            is_known = login.login.decode() in (USER, "apikey") and login.password.decode() == PASSWORD
+            return AuthResult(success=is_known, handled=False)
 
         server = self.loop.run_until_complete(self.loop.create_server(
-            lambda: SMTP(self, hostname="mail", authenticator=log_in, loop=self.loop, **options),
+            lambda: kind(self, hostname="mail", authenticator=log_in, loop=self.loop, **options),
             self.address, 0, ssl=tls))
         self.mail_servers.append(server)
         return f"{'smtps' if tls else 'smtp'}://{USER}@{self.address}:{server.sockets[0].getsockname()[1]}"
@@ -86,8 +103,9 @@ class Receivers:
         return "250 OK"
 
     async def handle_DATA(self, _server, session, envelope) -> str:
-        if not session.authenticated:
+        if not session.authenticated and envelope.rcpt_tos != [LOCAL]:
             return "530 Authentication required"
+        self.envelopes.append((envelope.mail_from, session.ssl is not None))
         self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.strict))
         return "250 OK"
 

@@ -3,12 +3,15 @@
 
 #include <string>
 
+#include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/notify/channels.h"
 #include "tests/catch.h"
 
 namespace sf::notify {
 namespace {
+
+using Catch::Matchers::Contains;
 
 TEST_CASE("Defanged: leaves no mention, link, markup or second line") {
   CHECK(Defanged("n1: 0.5 GB in /srv/größe.img") == "n1: 0.5 GB in /srv/größe.img");
@@ -22,13 +25,40 @@ TEST_CASE("Defanged: leaves no mention, link, markup or second line") {
   CHECK_FALSE(FindBadUtf8(Defanged(accents)));
 }
 
-TEST_CASE("TextOf: a long message is cut between two lines") {
+TEST_CASE("TextOf: a long message loses its remedies, its causes, and then its last lines") {
   Message message;
-  for (int i = 0; i < 100; ++i)
-    message.started.push_back({"Fault" + std::to_string(i), "n1", std::string(400, 'x')});
-  const std::string text = TextOf(message, {"lab", "n2"}, Markup::kChat);
-  CHECK(text.starts_with("Shaken Fist lab: 100 new problems\n\nNew:\n- Fault0: `n1: xxx"));
-  CHECK(text.find("x`\n- and more\n\nSent by node n2.") < 16'000);
+  for (const char* const name : {"DiskReserve", "NodeSilent"})
+    message.started.push_back({name, "n1", std::string(200, 'x')});
+  const auto text_within = [&](std::size_t bytes) {
+    const std::string text = TextOf(message, {"lab", "n2"}, Markup::kChat, bytes);
+    CHECK(text.size() <= bytes);
+    CHECK(text.ends_with("\nSent by node n2. `sf status` shows the current state.\n"));
+    return text;
+  };
+  CHECK_THAT(text_within(900), Contains("x`\n  Start the machine"));
+  CHECK_THAT(text_within(600), Contains("x`\n- DiskReserve: `n1: x"));
+  CHECK_THAT(text_within(300), Contains("- NodeSilent: `n1: ...`\n- DiskReserve: `n1: ...`\n"));
+  CHECK_THAT(text_within(140), Contains("- NodeSilent: `n1: ...`\n- and more\n"));
+}
+
+TEST_CASE("FormatNeededBy: knows the URLs of Discord and of Teams workflows") {
+  using enum Webhook::Format;
+  CHECK(FormatNeededBy("https://discord.com/api/webhooks/1/x") == kDiscord);
+  CHECK(FormatNeededBy("https://ptb.DiscordApp.com/api/webhooks/1/x?wait=true") == kDiscord);
+  CHECK(FormatNeededBy("https://prod-1.westus.logic.azure.com:443/workflows/x") == kTeams);
+  CHECK(FormatNeededBy("https://x.environment.api.powerplatform.com/powerautomate/x") == kTeams);
+  for (const char* const url : {"https://discord.com/api/webhooks/1/x/slack?wait=true",
+                                "https://nodiscord.com/x", "https://a.example/discord.com", ""})
+    CHECK_FALSE(FormatNeededBy(url));
+}
+
+TEST_CASE("DecodeTargets: reads the setting of 57e6b11d, and ignores a format that it lacks") {
+  const Targets targets = DecodeTargets(
+      R"({"heartbeat":"","recipients":[],"smtp_password":"","smtp_url":"","smtp_user":"",)"
+      R"("webhook":"http://a"})");
+  CHECK(targets.webhook.format == Webhook::Format::kSlack);
+  CHECK(ChannelsOf(targets).at(0).id == HexDigest("webhookhttp://a", 16));
+  CHECK(ChannelsOf(DecodeTargets(R"({"format":"fax","fax_webhook":"http://a"})")).empty());
 }
 
 TEST_CASE("ParseMailServer: a login may be an address, and a password have any character") {
