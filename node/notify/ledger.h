@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/health/alerts.h"
 #include "node/notify/message.h"
@@ -22,17 +23,27 @@ inline constexpr Seconds kSendPeriod = 300;   ///< of heartbeats, and the shorte
 /// find some problems again. The time doubles whenever the problem returns within a day.
 inline constexpr Seconds kMinAbsence = 180;
 inline constexpr Seconds kDay = 86'400;
+/// A short problem is reported if it occurs this often within a day. An upgrade and a reboot of a
+/// node are two outages.
+inline constexpr std::size_t kMinOutages = 3;
 
-/// The course of one condition on one node. Only time during which a node was watching counts.
+/// The course of one alert. Only time during which a node was watching counts.
 struct Incident {
   health::Alert alert = {};
   Seconds present_for = 0;  ///< It adds up over short gaps, so a crash loop is reported too.
   Seconds absent_for = 0;
+  bool is_hidden = false;  ///< It is absent, but the last check could not have found it.
   int relapses = 0;
-  std::set<std::string> causes = {};  ///< only of a missing replica, until it has lasted
+  std::vector<Seconds> outage_ages = {};  ///< of its outages within the last day
+  bool is_confirmed = false;              ///< This occurrence was more than a blip.
 
-  bool HasLasted() const { return present_for >= kMinDuration; }
-  bool HasEnded() const { return absent_for >= (kMinAbsence << relapses); }
+  bool IsPresent() const { return absent_for == 0; }
+  bool IsRecurring() const { return outage_ages.size() >= kMinOutages; }
+  bool DeservesReport() const {
+    return present_for >= kMinDuration || (is_confirmed && IsRecurring());
+  }
+  Seconds EndsIn() const { return (kMinAbsence << relapses) - absent_for; }
+  bool HasEnded() const { return EndsIn() <= 0; }
 };
 
 /// Records the reports that one channel has received.
@@ -52,8 +63,11 @@ struct Ledger {
 /// Takes the parts of `other` that are more recent.
 void Merge(Ledger& ledger, const Ledger& other, Seconds now);
 
-/// Records a check of the cluster. Problems of `silent_nodes` do not end, since their state is
-/// unknown.
+/// Converts the moments of a ledger to a clock that is `seconds` ahead of its own.
+void Shift(Ledger& ledger, Seconds seconds);
+
+/// Records a check of the cluster. A problem does not end while its state is unknown: its node is
+/// among the `silent_nodes`, the database is down, or a cause hides it.
 void Observe(Ledger& ledger, const health::Alerts& alerts,
              const std::set<std::string>& silent_nodes, Seconds now);
 
@@ -62,6 +76,8 @@ struct Step {
   ChannelLog log;                  ///< It replaces the channel's log, unless the delivery fails.
 };
 
+/// A message is due if a problem deserves its first report, if one has ended, or as the daily
+/// reminder. It then lists all problems that are present, and calls no other one open.
 Step PlanMessage(const Ledger& ledger, ChannelLog log, Seconds now);
 Step PlanHeartbeat(ChannelLog log, Seconds now);
 

@@ -10,6 +10,7 @@
 #include "node/base/log.h"
 #include "node/base/periodic_job.h"
 #include "node/base/test_point.h"
+#include "node/health/conditions.h"
 
 namespace sf::notify {
 namespace {
@@ -25,6 +26,39 @@ Seconds NextPause(const Failure& failure, const Error& error) {
   if (error.outcome_unknown) return 2 * kSendPeriod;
   // The pauses double, because a mail server may lock an account after many wrong logins.
   return std::clamp(2 * failure.pause, kCheckPeriod / 2, kSendPeriod);
+}
+
+Seconds ToSeconds(std::chrono::duration<double> time) {
+  return static_cast<Seconds>(time.count() * TestSpeedup());
+}
+
+/// A failing target is a problem itself. That alone is no news, or it would never stop being due.
+bool HasNews(const Ledger& ledger, ChannelLog log, Seconds now) {
+  log.sent_at = 0;
+  const std::optional<Message> message = PlanMessage(ledger, log, now).message;
+  if (!message) return false;
+  const auto is_news = [](const health::Alert& alert) {
+    return alert.name != health::kNotificationsFail.name;
+  };
+  return message->kind == Message::Kind::kReminder ||
+         std::ranges::any_of(message->started, is_news) ||
+         std::ranges::any_of(message->resolved, is_news);
+}
+
+/// If no message gets through, only a missing heartbeat can still alert the operator.
+bool ShouldPauseHeartbeat(std::vector<Channel> channels, const SenderState& state, Seconds now) {
+  constexpr Seconds kPatience = 900;
+  const auto is_stuck = [&](const Channel& channel) {
+    const auto failure = state.failures.find(channel.id);
+    const auto log = state.ledger.channels.find(channel.id);
+    return failure != state.failures.end() && log != state.ledger.channels.end() &&
+           failure->second.since > 0 && Age(failure->second.since, now) >= kPatience &&
+           HasNews(state.ledger, log->second, now);
+  };
+  const bool has_heartbeat = std::erase_if(channels, [](const Channel& channel) {
+                               return channel.kind == Channel::Kind::kHeartbeat;
+                             }) > 0;
+  return has_heartbeat && !channels.empty() && std::ranges::all_of(channels, is_stuck);
 }
 
 }  // namespace
@@ -52,6 +86,7 @@ void Notifier::Run() {
   }
   KeepOnly(channels, next.ledger.channels);
   KeepOnly(duties, next.failures);
+  next.pauses_heartbeat = ShouldPauseHeartbeat(channels, next, options_.now());
   state_.Write(next);
   ran_at_ = options_.now();
   for (const Channel& channel : duties) {
@@ -65,7 +100,9 @@ void Notifier::Follow(const health::Reports& reports, Ledger& ledger,
                       std::vector<Channel>& duties) const {
   for (const auto& [node, report] : reports) {
     if (!report) continue;
-    const SenderState other = DecodeState(report->notifier);
+    SenderState other = DecodeState(report->notifier);
+    if (report->clock && !report->clock->IsTolerable())
+      Shift(other.ledger, -ToSeconds(report->clock->Proven()));
     Merge(ledger, other.ledger, options_.now());
     if (node >= options_.self) continue;
     std::erase_if(duties, [&](const Channel& channel) {
@@ -78,6 +115,7 @@ void Notifier::Serve(const Targets& targets, const Channel& channel, SenderState
   const Seconds now = options_.now();
   const bool is_heartbeat = channel.kind == Channel::Kind::kHeartbeat;
   ChannelLog& sent = state.ledger.channels[channel.id];
+  if (is_heartbeat && state.pauses_heartbeat) return;
   const Step step = is_heartbeat ? PlanHeartbeat(sent, now) : PlanMessage(state.ledger, sent, now);
   Failure& failure = state.failures[channel.id];
   const bool is_pending = step.message || sent.sent_at == failure.last_at;
@@ -86,7 +124,8 @@ void Notifier::Serve(const Targets& targets, const Channel& channel, SenderState
     if (const auto done = options_.deliver(targets, channel.kind, *step.message); !done) {
       const std::string error = fmt::format("{}: {}", channel.name, done.error().message);
       if (error != failure.error) log::Warn("cannot deliver a notification error={}", error);
-      failure = {error, now, NextPause(failure, done.error())};
+      failure = {error, now, NextPause(failure, done.error()),
+                 failure.since > 0 ? failure.since : now};
       // It may have arrived, so it counts towards the rate limit.
       if (done.error().outcome_unknown) sent.sent_at = now;
       return;
@@ -109,14 +148,12 @@ std::string Notifier::Report() const {
 std::string Notifier::problem() const {
   const auto current = state_.Read();
   std::vector<std::string> errors;
-  errors.reserve(current->failures.size());
+  errors.reserve(current->failures.size() + 1);
   for (const auto& [id, failure] : current->failures) errors.push_back(failure.error);
+  if (current->pauses_heartbeat) errors.emplace_back("the heartbeat is paused");
   return fmt::to_string(fmt::join(errors, "; "));
 }
 
-Seconds WallClock() {
-  const std::chrono::duration<double> now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<Seconds>(now.count() * TestSpeedup());
-}
+Seconds WallClock() { return ToSeconds(std::chrono::system_clock::now().time_since_epoch()); }
 
 }  // namespace sf::notify

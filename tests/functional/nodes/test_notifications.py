@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster reports its problems to a webhook and a real mail server. Five minutes take ten seconds here."""
 
+import contextlib
+import os
 import re
 import subprocess
+from collections.abc import Iterator
 
 from support.cluster import Node, cluster, slow, wait_for
 from support.image_server import Status
@@ -13,11 +16,23 @@ from support.times import timed
 
 SECRET = "s3cr3t-path"
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
+FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
 class HastyNode(Node):
-    def start(self) -> None:
-        super().start(SF_SPEEDUP="30")
+    def start(self, **variables: str) -> None:
+        super().start(SF_SPEEDUP="30", **variables)
+
+    @contextlib.contextmanager
+    def clock_ahead(self, seconds: int) -> Iterator[None]:
+        self.stop()
+        self.start(LD_PRELOAD=FAKETIME, FAKETIME=f"+{seconds}", FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1",
+                   ASAN_OPTIONS="verify_asan_link_order=0")
+        try:
+            yield
+        finally:
+            self.stop()
+            self.start()
 
 
 class Notifications(ThreeNodes):
@@ -70,6 +85,10 @@ class Notifications(ThreeNodes):
         return wait_for(lambda: find([mail.get_content() for mail in self.servers.mails]) and find(self.servers.posts),
                         40, f"{section}: {line}", lambda: "\n".join([*self.servers.posts, self.second.tail()]))
 
+    def wait_heartbeats(self, count: int) -> None:
+        self.servers.heartbeats.clear()
+        wait_for(lambda: len(self.servers.heartbeats) >= count, 10 * count, f"{count} more heartbeats")
+
     def test_the_test_message_needs_tls_and_the_password(self) -> None:
         self.assertEqual(3, self.notify("--test").count("delivered"))
         mail = next(mail for mail in self.servers.mails if mail["Subject"] == "Shaken Fist default: test message")
@@ -97,10 +116,34 @@ class Notifications(ThreeNodes):
         self.wait_all_know()
         self.first.kill()
         self.assertIn("sf node delete", self.wait_message("New", f"NodeSilent: {self.first.name}: "))
-        self.servers.heartbeats.clear()
-        wait_for(lambda: self.servers.heartbeats, 10, "the heartbeat goes on")
+        self.wait_heartbeats(1)
         self.first.start()
         self.wait_message("Resolved", f"Node(Silent|Down): {self.first.name}: ")
+
+    def test_each_node_names_the_one_with_the_wrong_clock(self) -> None:
+        with self.second.clock_ahead(600):
+            for node in self.nodes:
+                node.wait_problem(f"{self.second.name}: clock is (599|600) s ahead of that of {self.first.name}", 10)
+            self.assertNotIn("behind", self.second.status()[1])
+
+    @slow
+    def test_a_wrong_clock_is_reported_and_resolved_once(self) -> None:
+        self.wait_all_know()
+        with self.second.clock_ahead(600):
+            self.wait_message("New", f"ClockWrong: {self.second.name}: ")
+            self.wait_heartbeats(3)
+        self.wait_message("Resolved", f"ClockWrong: {self.second.name}: ")
+        self.assertEqual(2, sum("ClockWrong" in post for post in self.servers.posts), self.servers.posts)
+
+    @slow
+    def test_the_heartbeat_pauses_while_no_message_gets_through(self) -> None:
+        self.notify("--mail", "gone@example.org", "--webhook", "none")
+        self.wait_all_know()
+        self.third.kill()
+        wait_for(lambda: "the heartbeat is paused" in self.first.status()[1], 60, "it pauses", self.first.tail)
+        wait_for(lambda: "PAUSED" in self.first.tool("notify").stdout, 5, "the command shows it")
+        self.third.start()
+        self.wait_heartbeats(1)
 
     @slow
     def test_a_stopped_database_is_reported_after_a_restart(self) -> None:
@@ -112,6 +155,7 @@ class Notifications(ThreeNodes):
             for node in self.nodes:
                 node.start()
             self.wait_message("New", "DatabaseAway: ")
+            self.assertNotRegex(self.first.status()[1], "GB disk|external database|restart Docker")
             self.assertEqual(3, self.notify("--test").count("delivered"))
         finally:
             self.bed.hosts("db", "start")
@@ -149,6 +193,5 @@ class Notifications(ThreeNodes):
             node.stop()
             node.start()
             self.wait_well()
-        self.servers.heartbeats.clear()
-        wait_for(lambda: len(self.servers.heartbeats) > 2, 30, "ten minutes pass")
+        self.wait_heartbeats(3)
         self.assertEqual(([], []), (self.servers.posts, self.servers.mails))

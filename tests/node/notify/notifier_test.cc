@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/notify/notifier.h"
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <set>
@@ -21,9 +22,12 @@ struct Site {
   std::shared_ptr<store::Picture> rows = std::make_shared<store::Picture>();
   std::map<std::string, std::unique_ptr<Notifier>> nodes;
   std::set<std::string> down, hung, without_uplink, unconfirmed;
+  std::map<std::string, Seconds> clock_errors;
+  std::set<Channel::Kind> refusing;
   health::Alerts alerts;
   Titles sent;
   int heartbeats = 0, failed_attempts = 0, checks = 0;
+  bool reports_failures = false;
 
   Site() {
     rows->cluster.notifications = EncodeTargets({.webhook = {"http://a"}, .heartbeat = "http://b"});
@@ -34,31 +38,35 @@ struct Site {
   }
 
   void Start(const std::string& name, const SenderState& saved) {
-    nodes[name] = std::make_unique<Notifier>(
-        Notifier::Options{NodeId(name), saved, [this] { return now; }, [this] { return rows; },
-                          std::bind_front(&Site::Ask, this), std::bind_front(&Site::Check, this),
-                          std::bind_front(&Site::Receive, this, name)});
+    nodes[name] = std::make_unique<Notifier>(Notifier::Options{
+        NodeId(name), saved, [this, name] { return now + clock_errors[name]; },
+        [this] { return rows; }, std::bind_front(&Site::Ask, this, name),
+        std::bind_front(&Site::Check, this, name), std::bind_front(&Site::Receive, this, name)});
   }
 
-  health::Reports Ask(const std::vector<NodeRecord>& asked) {
+  health::Reports Ask(const std::string& asker, const std::vector<NodeRecord>& asked) {
     health::Reports reports;
     for (const NodeRecord& node : asked) {
-      reports[node.name] = health::Report{{.notifier = nodes[node.name.value]->Report()}};
+      const std::chrono::seconds ahead(clock_errors[node.name.value] - clock_errors[asker]);
+      reports[node.name] = health::Report{{.notifier = nodes[node.name.value]->Report()},
+                                          health::ClockOffset{ahead, ahead}};
       if (down.contains(node.name.value)) reports[node.name] = Fail(Code::kUnavailable, "down");
     }
     return reports;
   }
 
-  health::ClusterHealth Check() {
+  health::ClusterHealth Check(const std::string& asker) {
     ++checks;
     health::Alerts all = alerts;
     for (const std::string& name : down) all.push_back(MakeAlert(health::kNodeSilent, "", name));
-    return {rows, Ask(rows->nodes), all};
+    if (const std::string why = nodes[asker]->problem(); reports_failures && !why.empty())
+      all.push_back(MakeAlert(health::kNotificationsFail, why, asker));
+    return {rows, Ask(asker, rows->nodes), all};
   }
 
   Result<void> Receive(const std::string& node, const Targets& /*targets*/, Channel::Kind kind,
                        const Message& message) {
-    if (without_uplink.contains(node)) {
+    if (without_uplink.contains(node) || refusing.contains(kind)) {
       ++failed_attempts;
       return Fail(Code::kUnavailable, "no route");
     }
@@ -96,13 +104,13 @@ TEST_CASE("Notifier: at rest, one node checks, and sends only heartbeats") {
 TEST_CASE("Notifier: problems are reported after five minutes, and five minutes apart") {
   Site site;
   site.FillDisk("n2");
-  CHECK(site.Pass(1).empty());
-  site.alerts.push_back({"OfANewerRelease", "n3", "fan 2 has stopped"});
+  CHECK(site.Pass(5).empty());
+  CHECK(site.Pass(1) == Titles{"n1: 1 new problem"});
+  site.alerts = {{"OfANewerRelease", "n3", "fan 2 has stopped"}};
   CHECK(site.Pass(4).empty());
-  CHECK(site.Pass(5) == Titles{"n1: 1 new problem"});
-  CHECK(site.Pass(60) == Titles{"n1: 1 new problem, 1 open problem"});
+  CHECK(site.Pass(1) == Titles{"n1: 1 new problem, 1 resolved problem"});
   site.alerts.clear();
-  CHECK(site.Pass(3) == Titles{"n1: 2 resolved problems"});
+  CHECK(site.Pass(10) == Titles{"n1: 1 resolved problem"});
 }
 
 TEST_CASE("Notifier: the reminder has notices and lost-found, and nothing of tenants") {
@@ -131,16 +139,61 @@ TEST_CASE("Notifier: a flapping problem is reported, and then stays open") {
   CHECK(site.Pass(10) == Titles{"n1: 1 resolved problem"});
 }
 
-TEST_CASE("Notifier: a rolling reboot sends nothing, unless a replica fails again") {
+TEST_CASE("Notifier: an upgrade and a rolling reboot send nothing, but a third outage does") {
   Site site;
-  for (const char* const name : {"n1", "n2", "n3"}) {
-    site.down = {name};
-    site.alerts = {MakeAlert(health::kDatabaseCopyMissing, name)};
-    CHECK(site.Pass(4).empty());
+  for (const Seconds minutes : {1, 4}) {
+    for (const char* const name : {"n1", "n2", "n3"}) {
+      site.down = {name};
+      site.alerts = {{"DatabaseCopyMissing", "", "missing", false, name},
+                     MakeAlert(health::kNoNetworkServices, "none")};
+      CHECK(site.Pass(minutes).empty());
+      site.down.clear();
+      site.alerts.clear();
+      CHECK(site.Pass(4).empty());
+    }
   }
+  site.down = {"n1"};
+  CHECK(site.Pass(1) == Titles{"n2: 1 new problem"});
+}
+
+TEST_CASE("Notifier: a wrong clock repeats no message, also when it is corrected") {
+  Site site;
+  const std::string node = GENERATE("n1", "n2");
+  site.clock_errors[node] = GENERATE(600, -600);
+  site.FillDisk("n3");
+  CHECK(site.Pass(6) == Titles{"n1: 1 new problem"});
+  site.down = {"n1"};
+  CHECK(site.Pass(2).empty());
   site.down.clear();
-  site.alerts = {MakeAlert(health::kDatabaseCopyMissing, "n1")};
-  CHECK(site.Pass(4) == Titles{"n1: 1 new problem"});
+  CHECK(site.Pass(1).empty());
+  site.clock_errors.clear();
+  CHECK(site.Pass(30).empty());
+}
+
+TEST_CASE("Notifier: the heartbeat pauses while news fails at every target") {
+  Site site;
+  const auto heartbeats_in = [&](Seconds minutes) {
+    site.heartbeats = 0;
+    site.Pass(minutes);
+    return site.heartbeats;
+  };
+  site.hung = {"n2", "n3"};
+  site.reports_failures = true;
+  site.refusing = {Channel::Kind::kWebhook};
+  CHECK(heartbeats_in(60) == 12);
+  site.down = {"n3"};
+  CHECK(heartbeats_in(20) == 4);
+  CHECK(heartbeats_in(60) == 0);
+  CHECK_THAT(site.nodes["n1"]->problem(), Catch::Matchers::Contains("heartbeat is paused"));
+  SECTION("until no news is due") { site.down.clear(); }
+  SECTION("until the target works") { site.refusing.clear(); }
+  SECTION("until another target works") {
+    Targets targets = DecodeTargets(site.rows->cluster.notifications);
+    targets.recipients = {"ops@example.org"};
+    site.rows->cluster.notifications = EncodeTargets(targets);
+  }
+  site.Pass(6);
+  CHECK(heartbeats_in(60) == 12);
 }
 
 TEST_CASE("Notifier: the next node takes over, and neither repeats nor resolves a problem") {
@@ -149,7 +202,7 @@ TEST_CASE("Notifier: the next node takes over, and neither repeats nor resolves 
   CHECK(site.Pass(10) == Titles{"n1: 1 new problem"});
   site.down = {"n1"};
   site.alerts.clear();
-  CHECK(site.Pass(30) == Titles{"n2: 1 new problem, 1 open problem"});
+  CHECK(site.Pass(30) == Titles{"n2: 1 new problem"});
   site.down.clear();
   CHECK(site.Pass(30) == Titles{"n1: 2 resolved problems"});
   CHECK(site.heartbeats == 14);
@@ -179,14 +232,6 @@ TEST_CASE("Notifier: a receiver that confirms too late is not flooded") {
   CHECK(site.Pass(20).size() == 4);
   site.unconfirmed = {"n1"};
   CHECK(site.Pass(60) == Titles{"n2: 1 new problem"});
-}
-
-TEST_CASE("Observe: keeps all causes of a condition") {
-  Ledger ledger;
-  Observe(ledger, {MakeAlert(health::kNearlyFull, "CPUs"), MakeAlert(health::kNearlyFull, "disk")},
-          {}, 1);
-  REQUIRE(ledger.incidents.size() == 1);
-  CHECK(ledger.incidents.begin()->second.alert.cause == "CPUs; disk");
 }
 
 TEST_CASE("Notifier: a restart of all nodes, or a clock that is set back, loses nothing") {
