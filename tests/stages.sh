@@ -38,6 +38,7 @@ rotation       -        hosts compiler packages:test
 backups        -        hosts compiler packages:test
 generations    -        hosts compiler packages:test
 sick           -        hosts compiler packages:test
+monitoring     -        hosts compiler packages:test
 second_fault   -        hosts compiler packages:test
 durability     -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
@@ -242,6 +243,7 @@ stage_upgrade() {
 # SF_SEEDS: other lives, such as "$(seq 20)".
 stage_life() { for seed in ${SF_SEEDS:-1 2 3}; do SF_SEED=$seed package_tests life; done; }
 stage_sick() { package_tests sick; }
+stage_monitoring() { package_tests monitoring; }
 stage_second_fault() { package_tests second_fault; }
 stage_durability() { package_tests durability; }
 stage_servers() { package_script servers && package_tests reboots; }

@@ -27,6 +27,7 @@ FOLLOWED = {
     "A namespace as a file": "tests/functional/command_line/test_apply.py",
     "Certificates of your own": "tests/functional/access/test_tls.py",
     "Backup and restore": "tests/functional/database/test_backup.py",
+    "Prometheus": "tests/package/test_monitoring.py",
     "Saving a cluster": "tests/package/revival",
     "Daily backups": "tests/package/revival",
     "Getting one file back": "tests/functional/database/test_backup_snapshots.py",
