@@ -16,6 +16,7 @@
 #include "compute/domain_xml.h"
 #include "compute/libvirt_link.h"
 #include "compute/native_io.h"
+#include "node/base/file.h"
 #include "node/base/log.h"
 
 namespace sf::compute {
@@ -76,6 +77,13 @@ Result<DomainState> StateOf(virDomainPtr domain) {
     return LibvirtFailure("state of domain {}", virDomainGetName(domain));
   }
   return ToState(state, reason);
+}
+
+/// libvirt reboots by resetting the machine when the guest has powered off. Its API does not show
+/// whether it still waits for that, but its status file does.
+Result<bool> AwaitsRebootOf(virDomainPtr domain) {
+  const auto status = ReadWhole(fmt::format("/run/libvirt/qemu/{}.xml", virDomainGetName(domain)));
+  return status && status->find("<fakereboot/>") != std::string::npos;
 }
 
 /// Starts a domain that is off. If an older release has defined it, first adds its display.
@@ -308,6 +316,10 @@ Result<void> Hypervisor::RebootSoft(const InstanceId& id) {
       {.verb = "rebooted", .from = {Power::kOn}, .done = {}, .act = [](virDomainPtr domain) {
          return virDomainReboot(domain, VIR_DOMAIN_REBOOT_ACPI_POWER_BTN);
        }});
+}
+
+Result<bool> Hypervisor::AwaitsReboot(const InstanceId& id) {
+  return link_->CallForState(id, AwaitsRebootOf);
 }
 
 Result<void> Hypervisor::RebootHard(const InstanceId& id) {

@@ -94,6 +94,8 @@ class Hypervisor {
   Result<void> PowerOff(const InstanceId& id);    ///< immediately
   Result<void> ShutDown(const InstanceId& id);    ///< asks the guest by its power button
   Result<void> RebootSoft(const InstanceId& id);  ///< asks the guest as well
+  /// Whether the guest has yet to obey a RebootSoft(). In doubt, it is false.
+  Result<bool> AwaitsReboot(const InstanceId& id);
   /// Resets the machine; its QEMU process, ports and logs remain. It is not switched off and on,
   /// because after a crash in between it would look as if its owner had switched it off.
   Result<void> RebootHard(const InstanceId& id);

@@ -4,6 +4,7 @@
 #include "compute/process_usage.h"
 #include "node/api/forwarding/peer_health.h"
 #include "node/base/number.h"
+#include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
 #include "node/control/groups/group_members.h"
@@ -40,6 +41,26 @@ notify::Notifier::Options NotifierOptions(Core& core, api::Context& context) {
                 return notify::Deliver(targets, kind, message, {core.config.zone, core.self.value},
                                        core.jobs.stop_token());
               }};
+}
+
+compute::PowerControl::Options ToPowerOptions(Core& core, compute::Hypervisor& hypervisor) {
+  const auto is_shutting_down = [&core](const InstanceId& id) {
+    const auto instance = core.store->instances.Find(id);
+    return instance && instance->agent.state == kAgentStopped;
+  };
+  const auto record_ignored = [&core](const InstanceId& id, compute::PowerRequest request) {
+    const char* const wish = request == compute::PowerRequest::kReboot ? "reboot" : "shut down";
+    (void)core.store->events.Add(
+        {.object_type = "instance",
+         .object = id.value,
+         .message =
+             fmt::format("the guest has ignored the request to {}; the node gave up", wish)});
+  };
+  return {.hypervisor = hypervisor,
+          .workers = core.workers,
+          .is_shutting_down = is_shutting_down,
+          .on_ignored = record_ignored,
+          .period = compute::PowerControl::kRepeatPeriod / TestSpeedup()};
 }
 
 }  // namespace
@@ -204,11 +225,13 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                   .limits = core.limits,
                   .metrics = core.metrics,
                   .report = std::move(report)}),
+      power(ToPowerOptions(core, hypervisor)),
       local({.self = core.self,
              .instances_folder = host.instances_folder,
              .screen_host = ScreenHost(core.config),
              .store = *core.store,
              .hypervisor = hypervisor,
+             .power = power,
              .blobs = files.blobs,
              .workers = core.workers,
              .prepare = std::bind_front(&reconcile::InstanceBuilder::PrepareStart, &builder),

@@ -118,6 +118,7 @@ struct GuestParts {
   compute::SelfTest self_test;
   reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
+  compute::PowerControl power;
   api::LocalInstances local;
 };
 

@@ -152,6 +152,11 @@ void Daemon::AddJobs() {
               WithoutResult([this] { front_.api.context.key_watch.Sweep(); }));
   jobs_.Every(1s, {.name = "members", .when = [this] { return networks_.voice.EndsSoon(); }},
               WithoutResult([this] { networks_.voice.Prolong(*core_.view()); }));
+  jobs_.Every(1s,
+              {.name = "power requests",
+               .when = [this] { return guests_.power.HasPending(); },
+               .needs_database = false},
+              WithoutResult([this] { guests_.power.Tick(); }));
   // The files of a node that is down get new replicas after some time.
   jobs_.Every(30s,
               {.name = "files of down nodes", .when = [this] { return !AllAlive(*core_.view()); }},

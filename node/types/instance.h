@@ -92,6 +92,7 @@ InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error);
 
 // Clients compare the agent_state of an instance with these values.
 inline constexpr const char* kAgentNoContact = "not ready (no contact)";
+inline constexpr const char* kAgentStopped = "not ready (agent stopped)";
 inline constexpr const char* kAgentDegraded = "ready (degraded)";
 
 enum class ConfigDrive : std::uint8_t { kOpenstackDisk, kNone };

@@ -18,6 +18,8 @@
 namespace sf::api {
 namespace {
 
+using compute::PowerRequest;
+
 constexpr std::chrono::seconds kDeadline{30};
 /// Time for a person to open the file with the password.
 constexpr std::chrono::minutes kScreenValidity{5};
@@ -50,8 +52,25 @@ Result<T> LocalInstances::OnWorker(const InstanceId& instance, std::function<Res
   }
 }
 
+Result<void> LocalInstances::CheckStaysOn(const Instance& instance,
+                                          std::vector<std::string>& warnings) {
+  const InstanceId& id = instance.uuid;
+  if (instance.login.boot != BootState::kStopping || power_.Pending(id) == PowerRequest::kReboot)
+    return {};
+  // The row may not know yet that the guest has stopped.
+  const auto state =
+      OnWorker<compute::DomainState>(id, [this, id] { return hypervisor_.State(id); });
+  if (!state || IsOff(*state)) return {};
+  if (instance.agent.state == kAgentStopped)
+    return Fail(Code::kNotReady, "instance {} is still shutting down", instance.spec.name);
+  warnings.push_back(fmt::format(
+      "instance {} was asked to shut down; if its guest has begun to, it will still power off",
+      instance.spec.name));
+  return {};
+}
+
 Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCall& power) {
-  const bool shuts_down = power.change == &compute::Hypervisor::ShutDown;
+  const bool shuts_down = power.request == PowerRequest::kShutDown;
   if (!instance.member.group.empty() && (shuts_down || power.wanted == 1)) {
     TRY(store_.instances.RecordShutdownRequest(instance.uuid, shuts_down));
   }
@@ -59,10 +78,10 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
     // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
     if (power.wanted >= 0) TRY(store_.instances.WantPower(id, power.wanted == 1));
     if (power.wanted == 1) TRY(prepare_(id));
-    TRY((hypervisor_.*power.change)(id));
+    TRY(power_.Request(id, power.request));
     const compute::DomainState state = TRY(hypervisor_.State(id));
     // libvirt does not notice a pause of a guest that is stalled already.
-    if (state.is_stalled && power.change == &compute::Hypervisor::Pause)
+    if (state.is_stalled && power.request == PowerRequest::kPause)
       TRY(store_.instances.WantPause(id));
     // The caller's next read must not show the old boot as complete.
     if (power.boot) {

@@ -8,8 +8,10 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "compute/hypervisor.h"
+#include "compute/power_control.h"
 #include "images/blob_files.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/worker_pool.h"
@@ -21,20 +23,20 @@ namespace sf::api {
 /// A power call of the API, POST /instances/{ref}/<name>.
 struct PowerCall {
   const char* name;
-  Result<void> (compute::Hypervisor::*change)(const InstanceId&);
+  compute::PowerRequest request;
   /// Whether the owner wants the instance to run afterwards; -1: no change.
   int wanted;
   std::optional<BootState> boot = {};  ///< What becomes of the present boot; unset: it goes on.
 };
 
 inline constexpr std::array<PowerCall, 7> kPowerCalls = {{
-    {"rebootsoft", &compute::Hypervisor::RebootSoft, -1, BootState::kStopping},
-    {"reboothard", &compute::Hypervisor::RebootHard, -1, BootState::kUnknown},
-    {"poweroff", &compute::Hypervisor::PowerOff, 0, BootState::kUnknown},
-    {"poweroffsoft", &compute::Hypervisor::ShutDown, -1, BootState::kStopping},
-    {"poweron", &compute::Hypervisor::PowerOn, 1},
-    {"pause", &compute::Hypervisor::Pause, -1},
-    {"unpause", &compute::Hypervisor::Unpause, -1},
+    {"rebootsoft", compute::PowerRequest::kReboot, -1, BootState::kStopping},
+    {"reboothard", compute::PowerRequest::kReset, -1, BootState::kUnknown},
+    {"poweroff", compute::PowerRequest::kPowerOff, 0, BootState::kUnknown},
+    {"poweroffsoft", compute::PowerRequest::kShutDown, -1, BootState::kStopping},
+    {"poweron", compute::PowerRequest::kPowerOn, 1},
+    {"pause", compute::PowerRequest::kPause, -1},
+    {"unpause", compute::PowerRequest::kUnpause, -1},
 }};
 
 /// Calls that only the node of an instance can execute: power calls, which report the result of the
@@ -58,6 +60,7 @@ class LocalInstances {
     std::string screen_host;  ///< the address of this node at which viewers find the screens
     store::Store& store;
     compute::Hypervisor& hypervisor;
+    compute::PowerControl& power;
     images::BlobFiles& blobs;
     WorkerPool& workers;
     Prepare prepare;
@@ -71,12 +74,16 @@ class LocalInstances {
         screen_host_(std::move(options.screen_host)),
         store_(options.store),
         hypervisor_(options.hypervisor),
+        power_(options.power),
         blobs_(options.blobs),
         workers_(options.workers),
         prepare_(std::move(options.prepare)),
         boot_ends_(std::move(options.boot_ends)),
         own_addresses_(std::move(options.own_addresses)) {}
 
+  /// A power-on finds a guest running that is about to stop: kNotReady if it has announced that,
+  /// and a warning if it was only asked to.
+  Result<void> CheckStaysOn(const Instance& instance, std::vector<std::string>& warnings);
   Result<void> ChangePower(const Instance& instance, const PowerCall& power);
   Result<std::string> ReadConsole(const Instance& instance, std::int64_t length);
   Result<void> ClearConsole(const Instance& instance);
@@ -104,6 +111,7 @@ class LocalInstances {
   const std::string screen_host_;
   store::Store& store_;
   compute::Hypervisor& hypervisor_;
+  compute::PowerControl& power_;
   images::BlobFiles& blobs_;
   WorkerPool& workers_;
   const Prepare prepare_;

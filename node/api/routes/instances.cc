@@ -159,6 +159,7 @@ Answer ChangePower(Context& api, const Call& call) {
   const PowerCall& power =
       *std::ranges::find(kPowerCalls, std::string_view(name), &PowerCall::name);
   TRY(control::AdmitPowerCall(api.control, instance, power.wanted == 1));
+  if (power.wanted == 1) TRY(api.local.CheckStaysOn(instance, call.warnings));
   return Respond(call, api.local.ChangePower(instance, power));
 }
 

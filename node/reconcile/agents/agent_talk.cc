@@ -13,7 +13,6 @@ namespace {
 using nlohmann::json;
 
 constexpr char kStarting[] = "not ready (agent startup)";
-constexpr char kStopped[] = "not ready (agent stopped)";
 constexpr char kTooOld[] = "not ready (agent too old)";
 constexpr char kUnresponsive[] = "not ready (unresponsive)";
 constexpr char kPaused[] = "not ready (instance paused)";
@@ -96,7 +95,7 @@ bool AgentTalk::Hear(const json& packet, Time now, double unix_now) {
   if (command == nullptr) return true;
   const bool is_start = *command == "agent-start";
   if (is_start) HearStart(packet, unix_now);
-  if (*command == "agent-stop") facts_.state = kStopped;
+  if (*command == "agent-stop") facts_.state = kAgentStopped;
   if (*command == "is-system-running-response") {
     HearSystem(packet);
   } else if (is_start || was_missed) {
@@ -154,7 +153,7 @@ void AgentTalk::Tick(Time now, bool busy) {
     return;
   }
   // An agent that has stopped reports when it starts again.
-  if (!heard_ || facts_.state == kStopped || facts_.state == kTooOld) return;
+  if (!heard_ || facts_.state == kAgentStopped || facts_.state == kTooOld) return;
   if (facts_.ready()) {
     if (now - last_ >= kAskWhileReady) Ask("ping", now);
   } else if (now - last_ >= kAskWhileStarting) {
@@ -164,7 +163,7 @@ void AgentTalk::Tick(Time now, bool busy) {
 
 bool AgentTalk::MayAnswer() const {
   const std::string& state = facts_.state;
-  return power_ == Power::kRunning && (heard_ || facts_.ready()) && state != kStopped &&
+  return power_ == Power::kRunning && (heard_ || facts_.ready()) && state != kAgentStopped &&
          state != kTooOld && state != kUnresponsive;
 }
 
