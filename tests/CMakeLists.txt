@@ -120,8 +120,12 @@ add_executable(read_yaml EXCLUDE_FROM_ALL functional/support/read_yaml.cc)
 target_link_libraries(read_yaml PRIVATE sf_cli)
 sf_part_of_client(read_yaml)
 
+# The agent of the tiny guest, for test_guest_agent.
+add_executable(tiny_agent EXCLUDE_FROM_ALL guests/agent.cc)
+target_link_libraries(tiny_agent PRIVATE nlohmann_json::nlohmann_json)
+
 # The programs that tests/functional and tests/chaos start.
-add_custom_target(functional_programs DEPENDS sf-node sf-node-crashable sf-node-next sf read_yaml)
+add_custom_target(functional_programs DEPENDS sf-node sf-node-crashable sf-node-next sf read_yaml tiny_agent)
 
 add_subdirectory(bench)
 if(SF_SANITIZE MATCHES fuzzer)

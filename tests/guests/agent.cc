@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // An agent for test guests: the other side of reconcile/agents/agents, written independently from
-// the description of the protocol. `agent DEVICE` serves a virtio-serial port until it is killed.
-// The system counts as booted when /run/booted exists.
+// the description of the protocol. `agent DEVICE` serves a virtio-serial port until it is killed,
+// and `agent` the socket on its standard input. The system counts as booted when /run/booted
+// exists.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,6 +13,8 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <list>
 #include <map>
@@ -28,11 +31,11 @@ namespace {
 constexpr char kMarker[] = "*SFv001*";
 constexpr std::size_t kMarkerBytes = sizeof(kMarker) - 1;
 constexpr std::size_t kHeadBytes = kMarkerBytes + 10;
+constexpr std::size_t kMaxPacketBytes = 8 << 20;
 constexpr std::size_t kChunkBytes = 3 * 1024;
 constexpr char kDigits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 int device = -1;
-std::map<std::string, std::ofstream> incoming;  // files that are being received
 
 std::string Encode(const std::string& bytes) {
   std::string text;
@@ -48,6 +51,7 @@ std::string Encode(const std::string& bytes) {
 }
 
 std::string Decode(const std::string& text) {
+  if (text.size() % 4 != 0) throw std::runtime_error("wrong padding");
   std::string bytes;
   unsigned group = 0;
   int bits = 0;
@@ -85,34 +89,24 @@ double BootTime() {
   return static_cast<double>(time(nullptr)) - up;
 }
 
-void Execute(const json& packet, json& answer) {
-  const std::string line = packet.at("command-line");
-  const pid_t child = fork();
-  if (child == 0) {
-    for (const auto& [descriptor, path] : {std::pair{1, "/run/out"}, {2, "/run/err"}}) {
-      dup2(open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600), descriptor);
-    }
-    execl("/bin/sh", "sh", "-c", line.c_str(), nullptr);
-    _exit(127);
+/// Programs such as timeout(1) make their own process groups.
+void KillSession(pid_t leader) {
+  kill(leader, SIGKILL);
+  for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+    const pid_t process = std::atoi(entry.path().filename().c_str());
+    if (process > 0 && getsid(process) == leader) kill(process, SIGKILL);
   }
-  int status = 0;
-  waitpid(child, &status, 0);
-  answer["command-line"] = line;
-  answer["result"] = status == 0;
-  answer["return-code"] = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-  answer["stdout"] = Read("/run/out");
-  answer["stderr"] = Read("/run/err");
-  Send(answer);
 }
 
-/// The command of a `run`. The main loop tends it, so that it also hears `kill`.
+/// The command of a `run` or an `execute`. The main loop tends it, so that it blocks no other.
 class Command {
  public:
   Command(const json& packet, json answer)
       : answer_(std::move(answer)),
-        deadline_(Clock::now() + std::chrono::seconds(packet.at("timeout").get<int>())) {
+        is_plain_(packet.at("command") == "execute"),
+        deadline_(Clock::now() + std::chrono::duration<double>(packet.value("timeout", 0.0))) {
     const std::string line = packet.at("command-line");
-    const std::string input = Decode(packet.at("stdin"));
+    const std::string input = Decode(packet.value("stdin", ""));
     int ends[3][2];
     for (auto& pipe : ends) {
       if (pipe2(pipe, O_CLOEXEC) != 0) throw std::runtime_error("no pipe");
@@ -120,21 +114,24 @@ class Command {
     if (write(ends[0][1], input.data(), input.size()) < 0) throw std::runtime_error("no input");
     shell_ = fork();
     if (shell_ == 0) {
-      setpgid(0, 0);
+      setsid();
+      if (chdir("/") != 0) _exit(127);
       for (int stream = 0; stream < 3; ++stream) dup2(ends[stream][stream == 0 ? 0 : 1], stream);
       execl("/bin/sh", "sh", "-c", line.c_str(), nullptr);
       _exit(127);
     }
-    setpgid(shell_, shell_);
     for (const int end : {ends[0][0], ends[0][1], ends[1][1], ends[2][1]}) close(end);
-    const std::size_t room = packet.at("max-output").get<std::size_t>() + 1;  // This shows a cut.
+    const std::size_t room = packet.value("max-output", kMaxPacketBytes) + 1;  // This shows a cut.
     streams_ = {{ends[1][0], {"stdout", room}}, {ends[2][0], {"stderr", room}}};
+    if (is_plain_) last_.update({{"stdout", ""}, {"stderr", ""}});
   }
 
   bool Is(const json& packet) const { return packet.at("unique") == answer_.at("unique"); }
 
   void Kill() {
-    if (!status_ && kill(-shell_, SIGKILL) == 0) last_["killed"] = true;
+    if (status_ || is_plain_) return;
+    KillSession(shell_);
+    last_["killed"] = true;
   }
 
   void AddPipes(std::vector<pollfd>& watched) const {
@@ -155,6 +152,7 @@ class Command {
     const bool is_late = Clock::now() > ended_ + 5s;
     if (status_ && !has_answered_ && (streams_.empty() || Clock::now() > heard_ + 1s || is_late)) {
       last_.update({{"return-code", *status_}, {"output-open", !streams_.empty()}, {"done", true}});
+      if (is_plain_) last_["result"] = status_ == 0;
       last_.update(answer_);
       Send(last_);
       has_answered_ = true;
@@ -184,6 +182,10 @@ class Command {
     bytes.resize(std::min(static_cast<std::size_t>(count), stream.room));
     stream.room -= bytes.size();
     if (bytes.empty() || has_answered_) return true;
+    if (is_plain_) {
+      last_[stream.name].get_ref<std::string&>() += bytes;
+      return true;
+    }
     json packet = answer_;
     packet[stream.name] = Encode(bytes);
     Send(packet);
@@ -191,10 +193,11 @@ class Command {
   }
 
   const json answer_;
-  const Clock::time_point deadline_;
+  const bool is_plain_;  ///< It is never killed, and its output is text.
+  const std::chrono::time_point<Clock, std::chrono::duration<double>> deadline_;
   pid_t shell_ = 0;
   std::map<int, Stream> streams_;  // by the descriptor of the pipe
-  json last_ = json::object();
+  json last_ = {{"killed", false}};
   std::optional<int> status_;
   Clock::time_point ended_, heard_;
   bool has_answered_ = false;
@@ -202,24 +205,49 @@ class Command {
 
 std::list<Command> commands;
 
+/// A file that is being received. It replaces its target only when it is complete.
+class Upload {
+ public:
+  explicit Upload(const std::string& path)
+      : target_(std::filesystem::weakly_canonical(path)),
+        part_(target_.parent_path() / ".sf-upload"),
+        file_(part_, std::ios::binary) {
+    if (!file_) throw std::runtime_error("cannot write " + path + ": " + std::strerror(errno));
+    struct stat old = {};
+    const bool replaces = stat(target_.c_str(), &old) == 0;
+    if ((replaces && chown(part_.c_str(), old.st_uid, old.st_gid) != 0) ||
+        chmod(part_.c_str(), replaces ? old.st_mode & 07777 : 0600) != 0)
+      throw std::runtime_error("cannot change " + path);
+  }
+  ~Upload() { unlink(part_.c_str()); }
+
+  void Add(const std::string& bytes) { file_ << bytes; }
+  bool Finish() {
+    file_.close();
+    return file_.good() && rename(part_.c_str(), target_.c_str()) == 0;
+  }
+
+ private:
+  const std::filesystem::path target_;
+  const std::filesystem::path part_;
+  std::ofstream file_;
+};
+
+std::optional<Upload> upload;
+
 void PutFile(const json& packet, json answer) {
   const std::string path = packet.at("path");
   if (packet.contains("stat_result")) {
-    incoming.erase(path);  // A transfer may have been given up.
-    incoming[path].open(path, std::ios::binary | std::ios::trunc);
-    if (!incoming[path]) throw std::runtime_error("cannot write " + path);
-    return;
+    upload.emplace(path);
+  } else if (upload && !packet.at("chunk").is_null()) {
+    upload->Add(Decode(packet.at("chunk")));
+  } else if (upload) {
+    answer["result"] = upload->Finish();
+    if (answer["result"] == false)
+      answer["message"] = "cannot write all of " + path + "; is the disk full?";
+    upload.reset();
+    Send(answer);
   }
-  std::ofstream& file = incoming.at(path);
-  if (!packet.at("chunk").is_null()) {
-    file << Decode(packet.at("chunk"));
-    return;
-  }
-  file.close();
-  answer["result"] = file.good();
-  if (!file) answer["message"] = "cannot write all of " + path + "; is the disk full?";
-  incoming.erase(path);
-  Send(answer);
 }
 
 void GetFile(const json& packet, json answer) {
@@ -252,7 +280,8 @@ void Chmod(const json& packet, const json& answer) {
   const std::string path = packet.at("path");
   const json& mode = packet.at("mode");
   if (mode.is_number()) {
-    chmod(path.c_str(), mode.get<mode_t>() & 07777);
+    if (chmod(path.c_str(), mode.get<mode_t>() & 07777) != 0)
+      throw std::runtime_error("cannot change " + path);
   } else if (std::system(("chmod " + mode.get<std::string>() + " '" + path + "'").c_str()) != 0) {
     throw std::runtime_error("no such mode");
   }
@@ -271,9 +300,8 @@ void Obey(const json& packet) {
     answer["message"] = booted ? "running" : "starting";
     answer["system_boot_time"] = BootTime();
     Send(answer);
-  } else if (command == "execute") {
-    Execute(packet, answer);
-  } else if (command == "run") {
+  } else if (command == "execute" || command == "run") {
+    if (!packet.value("unique", "").starts_with("flush ")) upload.reset();
     commands.emplace_back(packet, answer);
   } else if (command == "kill") {
     for (Command& running : commands) {
@@ -295,13 +323,15 @@ void Take(std::string& buffer) {
   for (;;) {
     const std::size_t at = buffer.find(kMarker);
     if (at == std::string::npos || buffer.size() < at + kHeadBytes) return;
-    const std::size_t length = std::stoul(buffer.substr(at + kMarkerBytes + 1, 8));
+    const std::size_t length =
+        std::strtoul(buffer.substr(at + kMarkerBytes + 1, 8).c_str(), nullptr, 10);
     if (buffer.size() < at + kHeadBytes + length) return;
     const std::string body = buffer.substr(at + kHeadBytes, length);
     buffer.erase(0, at + kHeadBytes + length);
     try {
-      Obey(json::parse(body));
+      if (json::accept(body)) Obey(json::parse(body));
     } catch (const std::exception& e) {
+      upload.reset();
       Send({{"command", "command-error"}, {"message", e.what()}});
     }
   }
@@ -309,8 +339,8 @@ void Take(std::string& buffer) {
 
 }  // namespace
 
-int main(int, char** arguments) {
-  device = open(arguments[1], O_RDWR);
+int main(int argc, char** arguments) {
+  device = argc > 1 ? open(arguments[1], O_RDWR) : STDIN_FILENO;
   if (device < 0) return 1;
   Send({{"command", "agent-start"},
         {"message", "version 0.3.16"},

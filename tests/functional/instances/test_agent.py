@@ -165,7 +165,7 @@ class Agent(ThreeNodes):
         self.assertEqual("get-file: path is not a file", failed["error_message"])
         blob = self.upload(b"x" * 4096)
         failed = self.ended(self.ask("put", blob_uuid=blob, path="/none/x", mode=420), ["error"])
-        self.assertEqual("put-blob: cannot write /none/x", failed["error_message"])
+        self.assertEqual("put-blob: cannot write /none/x: No such file or directory", failed["error_message"])
         self.execute("mkdir /tmp/full && mount -t tmpfs -o size=4k tmpfs /tmp/full && echo >/tmp/full/first")
         failed = self.ended(self.ask("put", blob_uuid=blob, path="/tmp/full/x", mode=420), ["error"])
         self.assertEqual("put-blob: cannot write all of /tmp/full/x; is the disk full?", failed["error_message"])

@@ -74,7 +74,9 @@ class NodeTest(unittest.TestCase):
 
 
 def guest(name):
-    """The bytes of a guest image of tests/guests. Few tests need a Debian, so the first of them builds it."""
+    """The bytes of a guest image of tests/guests. Few tests need a Debian or sshd, so the first of them builds it."""
+    if name == "tiny-openssh" and not AGAINST:
+        subprocess.run([ROOT / "tests/guests/tiny", "openssh"], check=True, timeout=3600)
     if name.startswith("debian") and not AGAINST:
         subprocess.run([ROOT / "tests/guests/debian", name.removeprefix("debian")], check=True, timeout=3600)
     path = GUESTS / f"{name}.qcow2"
