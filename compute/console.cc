@@ -6,6 +6,8 @@
 #include <system_error>
 
 #include "node/base/file.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
 
 namespace sf::compute {
 namespace {
@@ -31,6 +33,34 @@ Result<std::string> ReadTail(const fs::path& path, std::int64_t length) {
   return bytes;
 }
 
+std::uintmax_t SizeOf(const fs::path& log) {
+  std::error_code missing;
+  const std::uintmax_t size = fs::file_size(log, missing);
+  return missing ? 0 : size;
+}
+
+std::string ReadAt(const fs::path& log, std::uintmax_t offset, std::uintmax_t count) {
+  const auto file = File::OpenForReading(log);
+  return file ? file->ReadAt(offset, count).value_or("") : "";
+}
+
+fs::path MarkFile(const fs::path& log) { return fs::path(log).replace_extension("start"); }
+
+/// A mark is an offset and a digest of the text before it, which shows if the log was replaced.
+std::string MarkAt(const fs::path& log, std::uintmax_t offset) {
+  constexpr std::uintmax_t kComparedBytes = 1024;
+  constexpr std::size_t kDigestBytes = 16;
+  const std::uintmax_t count = std::min(offset, kComparedBytes);
+  return fmt::format("{} {}\n", offset,
+                     HexDigest(ReadAt(log, offset - count, count), kDigestBytes));
+}
+
+std::optional<std::uintmax_t> FindStart(const fs::path& log) {
+  const std::string mark = ReadWhole(MarkFile(log)).value_or("");
+  const auto offset = ToNumber<std::uintmax_t>(mark.substr(0, mark.find(' ')));
+  return offset && mark == MarkAt(log, *offset) ? offset : std::nullopt;
+}
+
 }  // namespace
 
 Result<std::string> ReadConsole(const fs::path& log, std::int64_t length) {
@@ -46,22 +76,33 @@ Result<std::string> ReadConsole(const fs::path& log, std::int64_t length) {
   return tail;
 }
 
-std::uintmax_t ConsoleTail::Size() const {
-  std::error_code missing;
-  const std::uintmax_t size = fs::file_size(log_, missing);
-  return missing ? 0 : size;
+Result<void> MarkConsoleStart(const fs::path& log) {
+  return WriteWhole(MarkFile(log), MarkAt(log, SizeOf(log)), Readable::kByOwner,
+                    Durability::kOrdinary);
 }
 
-std::string ConsoleTail::Read() {
-  constexpr std::uintmax_t kMostBytes = 2 << 20;  // virtlogd rotates the log at this size.
-  const std::uintmax_t size = Size();
-  if (size < offset_) offset_ = 0;
-  if (size == offset_) return {};
-  const std::uintmax_t count = std::min(size - offset_, kMostBytes);
-  offset_ = size;
-  const auto file = File::OpenForReading(log_);
-  return file ? file->ReadAt(size - count, count).value_or("") : "";
+std::optional<std::size_t> ConsoleBytesSinceStart(const fs::path& log) {
+  const auto start = FindStart(log);
+  if (!start) return std::nullopt;
+  return SizeOf(log) - *start;
 }
+
+std::string ConsoleTail::Read() { return ReadUpTo(SizeOf(log_)); }
+
+std::string ConsoleTail::ReadBeforeStart() {
+  return ReadUpTo(std::max(offset_, FindStart(log_).value_or(0)));
+}
+
+std::string ConsoleTail::ReadUpTo(std::uintmax_t end) {
+  constexpr std::uintmax_t kMostBytes = 2 << 20;  // virtlogd rotates the log at this size.
+  if (end < offset_) offset_ = 0;
+  if (end == offset_) return {};
+  const std::uintmax_t count = std::min(end - offset_, kMostBytes);
+  offset_ = end;
+  return ReadAt(log_, end - count, count);
+}
+
+std::uintmax_t ConsoleTail::Skip() { return offset_ = SizeOf(log_); }
 
 Result<void> TruncateConsole(const fs::path& log) {
   std::error_code failure;

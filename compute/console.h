@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,6 +22,13 @@ constexpr std::int64_t kMaxConsoleRead = 16 << 20;
 /// Thread: worker. If the log is rotated meanwhile, a part may be repeated or missing.
 Result<std::string> ReadConsole(const std::filesystem::path& log, std::int64_t length);
 
+/// Records, beside `log`, that the machine starts or is reset now. The log itself stays as it is.
+Result<void> MarkConsoleStart(const std::filesystem::path& log);
+
+/// How much was written since MarkConsoleStart(). It is unset without a mark, and after the log was
+/// rotated or truncated.
+std::optional<std::size_t> ConsoleBytesSinceStart(const std::filesystem::path& log);
+
 /// Reads what is added to the log of a console, piece by piece.
 ///
 /// Thread: any one.
@@ -30,11 +39,13 @@ class ConsoleTail {
   /// The text since the last call. Of a flood it returns only the end. The lines that were written
   /// just before a rotation of the log may be missing.
   std::string Read();
-  /// The next Read() begins behind all that was written so far.
-  void Skip() { offset_ = Size(); }
+  /// The same, but only up to the mark of MarkConsoleStart().
+  std::string ReadBeforeStart();
+  /// The next Read() begins behind all that was written so far. Returns its size.
+  std::uintmax_t Skip();
 
  private:
-  std::uintmax_t Size() const;
+  std::string ReadUpTo(std::uintmax_t end);
 
   const std::filesystem::path log_;
   std::uintmax_t offset_ = 0;

@@ -2,6 +2,8 @@
 #include "node/types/console_signs.h"
 
 #include <algorithm>
+#include <array>
+#include <cctype>
 
 namespace sf {
 namespace {
@@ -9,9 +11,27 @@ namespace {
 constexpr std::size_t kLongestLine = 4 << 10;
 constexpr std::size_t kLongestKeyList = 16 << 10;
 constexpr std::string_view kPrompt = " login: ";
+/// Linux prints this only if it neither reboots nor starts a crash kernel.
+constexpr std::string_view kHaltedByPanic = "---[ end Kernel panic";
+constexpr std::array<std::string_view, 3> kLastWords = {
+    "reboot: Restarting system", "reboot: Power down", "reboot: machine restart"};
 
 bool Mentions(std::string_view line, std::string_view words) {
   return line.find(words) != std::string_view::npos;
+}
+
+bool HasWords(std::string_view text) {
+  return std::ranges::any_of(text, [](unsigned char c) { return std::isalnum(c) != 0; });
+}
+
+/// Returns the position behind the line with the last words of the newest kernel that has ended.
+std::size_t EndOfLastReboot(std::string_view log) {
+  std::size_t last = 0;
+  for (const std::string_view words : kLastWords) {
+    const std::size_t end = log.find('\n', log.rfind(words));
+    if (end != std::string_view::npos) last = std::max(last, end + 1);
+  }
+  return last;
 }
 
 /// Returns the user that `line` names, or an empty text.
@@ -33,11 +53,22 @@ void ConsoleSigns::Read(std::string_view text) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     line_ += text.substr(0, std::min(end, kLongestLine - line_.size()));
     has_prompt_ = has_prompt_ || Mentions(line_, kPrompt);
+    if (HasWords(line_)) ends_with_panic_ = ends_with_reboot_ = false;
     if (end == text.size()) return;
+    ReadKernelLine(line_);
     ReadLine(line_);
     line_.clear();
     text.remove_prefix(end + 1);
   }
+}
+
+void ConsoleSigns::ReadKernelLine(std::string_view line) {
+  if (Mentions(line, kHaltedByPanic)) ends_with_panic_ = true;
+  if (std::ranges::none_of(kLastWords, [line](auto words) { return Mentions(line, words); }))
+    return;
+  ends_with_reboot_ = true;
+  ++reboots_;
+  has_cloud_init_ = has_finished_ = has_keys_ = has_user_ = has_prompt_ = false;
 }
 
 void ConsoleSigns::ReadLine(std::string_view line) {
@@ -69,6 +100,16 @@ BootState ConsoleSigns::boot() const {
     return has_finished_ || has_keys_ ? BootState::kComplete : BootState::kConfiguring;
   if (has_prompt_ || (has_keys_ && has_user_)) return BootState::kComplete;
   return has_keys_ ? BootState::kConfiguring : BootState::kUnknown;
+}
+
+std::string MarkPresentBoot(std::string log, std::size_t bytes_since_start) {
+  const std::size_t start = log.size() - std::min(bytes_since_start, log.size());
+  const std::size_t begin = std::max(start, EndOfLastReboot(log));
+  if (begin == 0) return log;
+  const std::string present = log.substr(begin);
+  log.resize(begin);
+  if (!log.ends_with('\n')) log += '\n';
+  return HasWords(present) ? log.append(kBootMark).append(present) : log.append(kSilentBootMark);
 }
 
 }  // namespace sf

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,25 +10,35 @@
 
 namespace sf {
 
-/// Reads the lines about boot and login that cloud-init and cirros print on a guest's serial
+/// Reads the lines about boot and login that Linux, cloud-init and cirros print on a guest's serial
 /// console. The text may come in any pieces. If it has several boots, the last one counts.
 class ConsoleSigns {
  public:
   void Read(std::string_view text);
 
-  /// It never returns kStopping.
+  /// It is kUnknown, kConfiguring or kComplete.
   BootState boot() const;
+  /// Whether the last line is that of a kernel that has halted after a panic.
+  bool ends_with_panic() const { return ends_with_panic_; }
+  /// Whether the last line is that of a kernel that reboots or powers off.
+  bool ends_with_reboot() const { return ends_with_reboot_; }
+  /// How many such lines were read.
+  int reboots() const { return reboots_; }
   const std::string& user() const { return user_; }
   const std::vector<std::string>& host_keys() const { return host_keys_; }
 
  private:
   void ReadLine(std::string_view line);
+  void ReadKernelLine(std::string_view line);
 
   std::string line_;       ///< Collects the last line until it ends.
   std::string key_lines_;  ///< Collects the list of host keys until it ends.
   bool is_in_keys_ = false;
   std::string user_;
   std::vector<std::string> host_keys_;
+  bool ends_with_panic_ = false;
+  bool ends_with_reboot_ = false;
+  int reboots_ = 0;
 
   // These are the signs of the last boot.
   bool has_cloud_init_ = false;
@@ -36,5 +47,14 @@ class ConsoleSigns {
   bool has_user_ = false;
   bool has_prompt_ = false;
 };
+
+/// Returns `log`, the end of a console's output, with a line that shows where the present boot
+/// begins. The machine was last started or reset `bytes_since_start` before the end. A later reboot
+/// is found in the text. Without output of an earlier boot, `log` stays as it is.
+std::string MarkPresentBoot(std::string log, std::size_t bytes_since_start);
+
+inline constexpr std::string_view kBootMark = "--- This boot begins here. ---\n";
+inline constexpr std::string_view kSilentBootMark =
+    "--- This boot has printed nothing so far. A screenshot may show why. ---\n";
 
 }  // namespace sf

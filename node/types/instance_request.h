@@ -125,10 +125,13 @@ void ListApiFields(PowerOffRequest& request, auto field) {
 
 struct ConsoleQuery {
   std::int64_t length = 10240;
+  bool mark_boot = false;
 };
 
 void ListApiFields(ConsoleQuery& request, auto field) {
   field("length", request.length, {.about = "Number of bytes; -1 for all", .least = -1});
+  field("mark_boot", request.mark_boot,
+        {.about = "Insert a line for human readers where the present boot begins"});
 }
 
 struct TicketRequest {

@@ -19,13 +19,18 @@ enum class BootState : std::uint8_t {
   kConfiguring,  ///< cloud-init, or a program in its place, is at work.
   kComplete,
   kStopping,  ///< The guest shuts down, or was asked to.
+  // A guest can fake these two, so they may change only what is displayed.
+  kSilent,    ///< Unlike an earlier boot, this one has given no sign for a while.
+  kPanicked,  ///< The guest's kernel has halted after a panic.
 };
 
 constexpr auto NamesOf(BootState /*any*/) {
   return std::to_array<Named<BootState>>({{BootState::kUnknown, "unknown"},
                                           {BootState::kConfiguring, "configuring"},
                                           {BootState::kComplete, "complete"},
-                                          {BootState::kStopping, "stopping"}});
+                                          {BootState::kStopping, "stopping"},
+                                          {BootState::kSilent, "silent"},
+                                          {BootState::kPanicked, "panicked"}});
 }
 
 /// Tells how to log in to an instance.
@@ -45,9 +50,10 @@ void ListApiFields(LoginView& login, auto field) {
   field("user", login.user, {.about = "The account for SSH and the console"});
   field("host_keys", login.host_keys,
         {.about = "The host keys of its SSH server, like ssh-ed25519 AAAA…"});
-  field(
-      "boot", login.boot,
-      {.about = "Boot progress; unknown if the guest has reported nothing yet or is powered off"});
+  field("boot", login.boot,
+        {.about = "Boot progress; unknown if the guest has reported nothing yet or is powered off. "
+                  "silent: unlike an earlier boot, this one has reported nothing for 30 s. "
+                  "panicked: the console ends with a kernel panic"});
   field("from_agent", login.from_agent,
         {.about = "Whether this was reported by the config drive's agent rather than read from the "
                   "console"});

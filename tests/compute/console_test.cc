@@ -35,6 +35,20 @@ class RotatedLog {
   std::string folder_ = (fs::temp_directory_path() / "sf-console-XXXXXX").string();
 };
 
+TEST_CASE("MarkConsoleStart: the mark holds until the log is replaced") {
+  const RotatedLog log;
+  CHECK_FALSE(ConsoleBytesSinceStart(log.path()));
+  REQUIRE(MarkConsoleStart(log.path()));
+  std::ofstream(log.path(), std::ios::app) << "boot";
+  CHECK(ConsoleBytesSinceStart(log.path()) == 4);
+  ConsoleTail tail(log.path());
+  CHECK(tail.ReadBeforeStart() == "new");
+  CHECK(tail.Read() == "boot");
+  REQUIRE(TruncateConsole(log.path()));
+  log.Write("", "other text");
+  CHECK_FALSE(ConsoleBytesSinceStart(log.path()));
+}
+
 }  // namespace
 
 TEST_CASE("Console: the tail includes rotated files") {

@@ -14,6 +14,7 @@
 #include "node/base/terminal_text.h"
 #include "node/model/snapshot.h"
 #include "node/protocols/tcp_port.h"
+#include "node/types/console_signs.h"
 
 namespace sf::api {
 namespace {
@@ -77,18 +78,14 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   auto done = OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
     // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
     if (power.wanted >= 0) TRY(store_.instances.WantPower(id, power.wanted == 1));
-    if (power.wanted == 1) TRY(prepare_(id));
+    if (power.wanted == 1) TRY(Start(id));
     TRY(power_.Request(id, power.request));
+    if (power.request == PowerRequest::kReset) MarkStart(id);
     const compute::DomainState state = TRY(hypervisor_.State(id));
     // libvirt does not notice a pause of a guest that is stalled already.
     if (state.is_stalled && power.request == PowerRequest::kPause)
       TRY(store_.instances.WantPause(id));
-    // The caller's next read must not show the old boot as complete.
-    if (power.boot) {
-      const BootState boot = IsOff(state) ? BootState::kUnknown : *power.boot;
-      TRY(store_.instances.RecordBoot(id, boot));
-      boot_ends_(id, boot);
-    }
+    if (power.boot) TRY(EndBoot(id, IsOff(state) ? BootState::kUnknown : *power.boot));
     TRY(store_.instances.RecordPower(id, std::string(ToString(state.power)),
                                      /*switched_off=*/false));
     return store_.events.Add(
@@ -108,8 +105,35 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   return done;
 }
 
-Result<std::string> LocalInstances::ReadConsole(const Instance& instance, std::int64_t length) {
-  return compute::ReadConsole(compute::InstanceFiles(folder_, instance.uuid).console_log(), length);
+Result<void> LocalInstances::Start(const InstanceId& id) {
+  // The guest may have powered off so recently that its watcher has not noticed.
+  if (const auto state = hypervisor_.State(id);
+      state ? IsOff(*state) : state.error().code == Code::kNotFound) {
+    TRY(EndBoot(id, BootState::kUnknown));
+    MarkStart(id);
+  }
+  return prepare_(id);
+}
+
+// The caller's next read must not show the old boot as complete.
+Result<void> LocalInstances::EndBoot(const InstanceId& id, BootState next) {
+  TRY(store_.instances.RecordBoot(id, next));
+  boot_ends_(id, next);
+  return {};
+}
+
+// A full disk must not fail a power call.
+void LocalInstances::MarkStart(const InstanceId& id) const {
+  (void)compute::MarkConsoleStart(compute::InstanceFiles(folder_, id).console_log());
+}
+
+Result<std::string> LocalInstances::ReadConsole(const Instance& instance,
+                                                const ConsoleQuery& query) {
+  const auto log = compute::InstanceFiles(folder_, instance.uuid).console_log();
+  std::string text = TRY(compute::ReadConsole(log, query.length));
+  if (!query.mark_boot || !MayRun(instance)) return text;
+  const std::size_t since_start = compute::ConsoleBytesSinceStart(log).value_or(text.size());
+  return MarkPresentBoot(std::move(text), since_start);
 }
 
 Result<void> LocalInstances::ClearConsole(const Instance& instance) {

@@ -17,6 +17,7 @@
 #include "node/base/worker_pool.h"
 #include "node/model/instance.h"
 #include "node/store/store.h"
+#include "node/types/instance_request.h"
 
 namespace sf::api {
 
@@ -85,7 +86,7 @@ class LocalInstances {
   /// and a warning if it was only asked to.
   Result<void> CheckStaysOn(const Instance& instance, std::vector<std::string>& warnings);
   Result<void> ChangePower(const Instance& instance, const PowerCall& power);
-  Result<std::string> ReadConsole(const Instance& instance, std::int64_t length);
+  Result<std::string> ReadConsole(const Instance& instance, const ConsoleQuery& query);
   Result<void> ClearConsole(const Instance& instance);
   /// A file with which virt-viewer can connect for a few minutes. kConflict: screens are only
   /// available on this host, and `viewer`, an address, is another one.
@@ -105,6 +106,10 @@ class LocalInstances {
   /// still runs then.
   template <class T>
   Result<T> OnWorker(const InstanceId& instance, std::function<Result<T>()> job);
+  // These are steps of such a job.
+  Result<void> Start(const InstanceId& id);
+  Result<void> EndBoot(const InstanceId& id, BootState next);
+  void MarkStart(const InstanceId& id) const;
 
   const NodeId self_;
   const std::filesystem::path folder_;

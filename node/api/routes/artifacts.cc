@@ -95,8 +95,8 @@ Result<ArtifactView> Delete(Context& api, const Call& call) {
 
 Result<std::vector<std::string>> DeleteAll(Context& api, const Call& call,
                                            const DeleteAllRequest& request) {
-  return control::DeleteAllArtifacts(api.control,
-                                     TRY(control::ConfirmedNamespace(call.caller, request)));
+  return control::DeleteAllArtifacts(
+      api.control, TRY(control::ConfirmedNamespace(call.caller, request, "images and snapshots")));
 }
 
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {

@@ -116,8 +116,8 @@ Answer Rebuild(Context& api, const Call& call, const InstanceRebuild& request) {
 
 Result<std::vector<std::string>> DeleteAll(Context& api, const Call& call,
                                            const DeleteAllRequest& request) {
-  return control::DeleteAllInstances(api.control,
-                                     TRY(control::ConfirmedNamespace(call.caller, request)));
+  return control::DeleteAllInstances(
+      api.control, TRY(control::ConfirmedNamespace(call.caller, request, "groups and instances")));
 }
 
 Result<std::vector<InterfaceView>> Interfaces(Context& api, const Call& call) {
@@ -160,6 +160,11 @@ Answer ChangePower(Context& api, const Call& call) {
       *std::ranges::find(kPowerCalls, std::string_view(name), &PowerCall::name);
   TRY(control::AdmitPowerCall(api.control, instance, power.wanted == 1));
   if (power.wanted == 1) TRY(api.local.CheckStaysOn(instance, call.warnings));
+  if (power.boot == BootState::kStopping && instance.login.boot == BootState::kPanicked) {
+    call.warnings.push_back(fmt::format(
+        "instance {} has had a kernel panic, so it will not obey; reset it or power it off",
+        instance.spec.name));
+  }
   return Respond(call, api.local.ChangePower(instance, power));
 }
 
@@ -167,7 +172,7 @@ Answer ReadConsole(Context& api, const Call& call, const ConsoleQuery& query) {
   const Instance instance = TRY(Resolve(api, call));
 
   http::Response response;
-  response.body = TRY(api.local.ReadConsole(instance, query.length));
+  response.body = TRY(api.local.ReadConsole(instance, query));
   response.content_type = "text/plain; charset=utf-8";
   return response;
 }

@@ -75,7 +75,7 @@ Result<NetworkView> SetReach(Context& api, const Call& call, const ReachRequest&
 }
 
 Answer DeleteAll(Context& api, const Call& call, const DeleteNetworksRequest& request) {
-  const NamespaceId name_space = TRY(control::ConfirmedNamespace(call.caller, request));
+  const NamespaceId name_space = TRY(control::ConfirmedNamespace(call.caller, request, "networks"));
   const auto networks =
       TRY(control::DeleteAllNetworks(api.control, call.caller, name_space, request.clean_wait));
   if (networks.in_use.empty()) return FromRows(call, ToApi(networks.deleted));

@@ -36,11 +36,12 @@ void Append(std::vector<std::string>& all, const std::vector<std::string>& more)
 
 }  // namespace
 
-Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request) {
+Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request,
+                                       std::string_view what) {
   if (request.confirm != true) {
     return Fail(Code::kInvalid,
-                "this deletes all objects of this type in the namespace, so it requires confirm "
-                "(sf: --confirm)");
+                "this deletes all {} in the namespace, so it requires confirm (sf: --confirm)",
+                what);
   }
   if (!request.name_space && !caller.DefaultScope())
     return Fail(Code::kInvalid, "an administrator must specify the namespace to delete from");
@@ -106,7 +107,8 @@ Result<void> DeleteNamespace(Context& context, const Caller& caller, const Names
 
 Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
                                  const CleanRequest& request) {
-  const NamespaceId name = TRY(ConfirmedNamespace(caller, request));
+  const NamespaceId name =
+      TRY(ConfirmedNamespace(caller, request, "groups, instances, networks, images and snapshots"));
   if (request.with_namespace) TRY(CheckMayDeleteNamespace(context, caller, name));
   std::vector<NamespaceId> family = TRY(ChildrenToClean(context, name, request));
   // The parent comes last, because it cannot be deleted before its children.

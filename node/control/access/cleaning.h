@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/control/context.h"
@@ -16,8 +17,10 @@ struct DeletedNetworks {
 };
 
 /// Returns the namespace in which `request` deletes everything. It must have `confirm`, and
-/// administrators must name the namespace, so that no mistake empties the cluster.
-Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request);
+/// administrators must name the namespace, so that no mistake empties the cluster. `what`
+/// names the objects for the refusal.
+Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request,
+                                       std::string_view what);
 
 /// Also deletes the groups. Returns the UUIDs of the instances.
 Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name);

@@ -90,7 +90,7 @@ bool AgentTalk::Hear(const json& packet, Time now, double unix_now) {
   const bool was_missed = facts_.state == kUnresponsive;
   heard_ = true;
   asked_ = {};
-  last_ = now;
+  last_ = last_heard_ = now;
   const std::string* const command = Text(packet, "command");
   if (command == nullptr) return true;
   const bool is_start = *command == "agent-start";
@@ -159,6 +159,12 @@ void AgentTalk::Tick(Time now, bool busy) {
   } else if (now - last_ >= kAskWhileStarting) {
     Ask("is-system-running", now);
   }
+}
+
+bool AgentTalk::ConfirmAlive(Time now) {
+  if (now - last_heard_ < kJustHeard) return true;
+  if (!asked_) Ask("ping", now);
+  return false;
 }
 
 bool AgentTalk::MayAnswer() const {

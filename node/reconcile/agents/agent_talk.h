@@ -27,6 +27,7 @@ class AgentTalk {
   static constexpr std::chrono::seconds kAskWhileStarting{5};
   static constexpr std::chrono::seconds kAskWhileReady{15};
   static constexpr std::chrono::seconds kPatience{30};
+  static constexpr std::chrono::milliseconds kJustHeard{100};
 
   /// Begins with the known state, which is valid until the agent answers or fails to.
   explicit AgentTalk(AgentFacts known) : facts_(std::move(known)) {}
@@ -41,6 +42,9 @@ class AgentTalk {
   bool Hear(const nlohmann::json& packet, Time now, double unix_now);
   /// Call every second. A `busy` agent may not answer, so its silence means nothing.
   void Tick(Time now, bool busy);
+  /// Whether the agent has just been heard. If not, it is asked: a guest can reboot unnoticed, and
+  /// its next agent would then run a command whose operation has failed.
+  bool ConfirmAlive(Time now);
   /// The packets to send. Each is returned once.
   std::vector<nlohmann::json> TakeReplies() { return std::exchange(replies_, {}); }
 
@@ -62,6 +66,7 @@ class AgentTalk {
   bool heard_ = false;         ///< anything, since it was connected
   std::optional<Time> asked_;  ///< a question that is open
   Time last_ = {};             ///< when something was last asked, or heard
+  Time last_heard_ = {};
   std::vector<nlohmann::json> replies_;
 };
 

@@ -63,11 +63,17 @@ Agents::Session::Session(const AgentGuest& guest)
       boot(guest.known_login, Clock::now()),
       console(guest.console_log),
       recorded(guest.known),
-      recorded_login(guest.known_login) {
+      recorded_login(guest.known_login),
+      has_reported_panic(guest.known_login.boot == BootState::kPanicked) {
   // The log has earlier boots, too. It is read from its beginning only if it may have news.
   const bool is_off = power == AgentTalk::Power::kOff;
-  if (recorded_login.boot == BootState::kComplete || (is_off && !recorded_login.host_keys.empty()))
-    console.Skip();
+  if (recorded_login.boot == BootState::kComplete ||
+      (is_off && !recorded_login.host_keys.empty())) {
+    if (console.Skip() > 0) boot.AssumeConsole();
+  } else if (const std::string earlier = console.ReadBeforeStart(); !earlier.empty()) {
+    boot.ReadConsole(earlier, Clock::now());
+    boot.Reset();
+  }
   if (is_off) boot.Reset();
 }
 
@@ -180,8 +186,9 @@ void Agents::Sweep() {
     ContinueFlush(*session);
     if (session->power != AgentTalk::Power::kOff)
       session->boot.ReadConsole(session->console.Read(), now);
-    session->boot.Tick(now);
+    session->boot.Tick(now, session->power == AgentTalk::Power::kRunning);
     Record(*session);
+    ReportPanic(*session);
     if (!session->run) continue;
     session->run->Tick(now - session->run_began);
     SendKill(*session);
@@ -216,6 +223,8 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
   Say(session);
   if (packet) session.flush.Hear(*packet);
   if (of_itself) {
+    // What the console shows is older than the packet, and must not overrule it later.
+    session.boot.ReadConsole(session.console.Read(), Clock::now());
     session.boot.Hear(*packet, Clock::now());
     Record(session);
   }
@@ -223,6 +232,7 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
     log::Debug("an agent is ready instance={}", session.id);
     looking_.Begin();
   }
+  if (const auto next = std::exchange(session.next, std::nullopt)) OnNext(*next);
   if (!session.run) return;
   session.run->Hear(packet);
   Continue(session);
@@ -239,6 +249,7 @@ void Agents::OnClosed(Session& session) {
 void Agents::OnReset(Session& session) {
   session.boot.ReadConsole(session.console.Read(), Clock::now());
   session.boot.Reset();
+  session.has_reported_panic = false;
   session.talk.Reset();
   if (!session.run) return;
   session.run->Stop("the connection to the guest was lost");
@@ -268,6 +279,16 @@ void Agents::Record(Session& session) {
       found->recorded_login = login;
       Record(*found);
     });
+  });
+}
+
+// Only a reset ends a real panic, so a guest that fakes many gets one event.
+void Agents::ReportPanic(Session& session) {
+  if (session.has_reported_panic || session.recorded_login.boot != BootState::kPanicked) return;
+  session.has_reported_panic = SubmitShort([this, id = session.id] {
+    (void)store_.events.Add({.object_type = "instance",
+                             .object = id.value,
+                             .message = "the guest's console shows a kernel panic"});
   });
 }
 
@@ -311,7 +332,9 @@ void Agents::OnNext(const AgentOperation& operation) {
   if (session == nullptr || !session->operation.empty() || !session->talk.ready()) return;
   if (session->is_ending) return;
   if (session->boot.facts().boot == BootState::kStopping) return;  // It waits for the next boot.
-  Begin(*session, operation);
+  if (session->talk.ConfirmAlive(Clock::now())) return Begin(*session, operation);
+  session->next = operation;
+  Say(*session);
 }
 
 void Agents::Begin(Session& session, const AgentOperation& operation) {

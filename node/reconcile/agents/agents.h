@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -107,9 +108,11 @@ class Agents {
     std::unique_ptr<compute::AgentChannel> channel;
     AgentFacts recorded;  ///< what its row says
     LoginFacts recorded_login;
-    bool recording = false;           ///< a worker is writing it
-    Clock::time_point record_from;    ///< not before this
-    AgentOperationId operation = {};  ///< that is begun, runs or is being ended
+    bool has_reported_panic;             ///< since its last reset
+    bool recording = false;              ///< a worker is writing it
+    Clock::time_point record_from;       ///< not before this
+    std::optional<AgentOperation> next;  ///< waits for the agent's sign of life
+    AgentOperationId operation = {};     ///< that is begun, runs or is being ended
     std::unique_ptr<AgentRun> run;
     Clock::time_point run_began;
   };
@@ -123,6 +126,7 @@ class Agents {
   void OnClosed(Session& session);
   void OnReset(Session& session);
   void Record(Session& session);
+  void ReportPanic(Session& session);
 
   Result<std::vector<AgentOperation>> Look();  // worker
   void OnLooked(const Result<std::vector<AgentOperation>>& operations);

@@ -28,22 +28,52 @@ void Learn(LoginFacts& facts, const std::string& user, const std::vector<std::st
 }  // namespace
 
 BootWatch::BootWatch(LoginFacts known, Time now)
-    : facts_(std::move(known)), last_text_(now), stop_expected_(now) {
-  if (!facts_.boot) facts_.boot = BootState::kUnknown;
+    : facts_(std::move(known)), last_tick_(now), last_text_(now), stop_expected_(now) {
+  // The console gives a verdict again, if it still holds.
+  if (!facts_.boot || facts_.boot == BootState::kSilent || facts_.boot == BootState::kPanicked)
+    facts_.boot = BootState::kUnknown;
+}
+
+LoginFacts BootWatch::facts() const {
+  LoginFacts facts = facts_;
+  if (verdict_) facts.boot = verdict_;
+  return facts;
 }
 
 void BootWatch::ReadConsole(std::string_view text, Time now) {
-  if (text.empty() || has_own_agent_) return;
+  if (text.empty()) return;
+  uses_console_ = true;
   last_text_ = now;
-  const BootState before = signs_.boot();
+  BootState before = signs_.boot();
+  const int reboots = signs_.reboots();
   signs_.Read(text);
+  NoteSignOfLife();
+  if (signs_.ends_with_panic()) verdict_ = BootState::kPanicked;
+  if (signs_.ends_with_reboot()) silent_for_.emplace();
+  if (signs_.reboots() != reboots) {
+    NoteOwnReboot();
+    before = BootState::kUnknown;
+  }
+  if (has_own_agent_) return;
   Learn(facts_, signs_.user(), signs_.host_keys());
   if (signs_.boot() == before) return;
   facts_.boot = signs_.boot();
   if (!signs_.host_keys().empty()) facts_.from_agent = false;
 }
 
+void BootWatch::NoteOwnReboot() {
+  has_own_agent_ = false;
+  if_not_stopped_ = BootState::kUnknown;
+  if (facts_.boot != BootState::kStopping) facts_.boot = BootState::kUnknown;
+}
+
+void BootWatch::NoteSignOfLife() {
+  verdict_.reset();
+  silent_for_.reset();
+}
+
 void BootWatch::Hear(const json& packet, Time now) {
+  NoteSignOfLife();
   if (packet.value("config_drive_agent", json()) == true) return HearOwnAgent(packet, now);
   const std::string command = TextAt(packet, "command");
   if (command == "agent-start") {
@@ -75,6 +105,8 @@ void BootWatch::Reset() {
   facts_.boot = BootState::kUnknown;
   signs_ = {};
   has_own_agent_ = false;
+  verdict_.reset();
+  silent_for_.emplace();
 }
 
 void BootWatch::ExpectStop(Time now) {
@@ -85,7 +117,10 @@ void BootWatch::ExpectStop(Time now) {
   signs_ = {};
 }
 
-void BootWatch::Tick(Time now) {
+void BootWatch::Tick(Time now, bool is_running) {
+  const auto passed = now - std::exchange(last_tick_, now);
+  if (silent_for_ && is_running) *silent_for_ += passed;
+  if (uses_console_ && silent_for_ >= kSilence) verdict_ = BootState::kSilent;
   if (facts_.boot == BootState::kStopping && now - stop_expected_ >= kStopPatience)
     facts_.boot = if_not_stopped_;
   if (facts_.boot == BootState::kConfiguring && !has_own_agent_ && !signs_.host_keys().empty() &&

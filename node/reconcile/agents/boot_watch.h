@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string_view>
 
 #include "node/model/instance.h"
@@ -12,6 +13,9 @@ namespace sf::reconcile {
 
 /// Follows the boots of one guest, and learns its user and its host keys. The agent of the config
 /// drive takes precedence over the console. The user and the keys stay known across boots.
+///
+/// This is the only place that judges a boot. A verdict of kSilent or kPanicked lasts until the
+/// guest's next sign of life, and a guest that has never used its console gets neither.
 ///
 /// The class is pure. All input comes from guests and is not trusted.
 class BootWatch {
@@ -23,9 +27,14 @@ class BootWatch {
   /// A guest that has printed its host keys, and nothing for this time, counts as booted.
   static constexpr std::chrono::seconds kQuietAfterKeys{30};
 
+  /// A machine that has run for this time without a sign is called silent.
+  static constexpr std::chrono::seconds kSilence{30};
+
   BootWatch(LoginFacts known, Time now);
 
   void ReadConsole(std::string_view text, Time now);
+  /// Call this if the console has output that is not read.
+  void AssumeConsole() { uses_console_ = true; }
   /// Takes any packet of any agent.
   void Hear(const nlohmann::json& packet, Time now);
   /// Call this when the machine was switched off or reset.
@@ -33,14 +42,21 @@ class BootWatch {
   /// Call this when the guest was asked to shut down or to reboot.
   void ExpectStop(Time now);
   /// Call this every second.
-  void Tick(Time now);
+  void Tick(Time now, bool is_running = true);
 
-  const LoginFacts& facts() const { return facts_; }
+  LoginFacts facts() const;
 
  private:
   void HearOwnAgent(const nlohmann::json& packet, Time now);
+  void NoteOwnReboot();
+  void NoteSignOfLife();
 
-  LoginFacts facts_;
+  LoginFacts facts_;  ///< without the verdict
+  std::optional<BootState> verdict_;
+  bool uses_console_ = false;
+  /// How long this boot has run without a sign. It is unset once there was one.
+  std::optional<Time::duration> silent_for_;
+  Time last_tick_;
   ConsoleSigns signs_;
   /// It is true once the config drive's agent has answered in this boot.
   bool has_own_agent_ = false;

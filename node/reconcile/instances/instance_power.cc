@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // These steps of InstanceBuilder keep a built instance on or off.
 #include "compute/capacity.h"
+#include "compute/console.h"
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -37,6 +38,7 @@ Result<void> InstanceBuilder::Restart(const InstanceId& id) {
   }
   // If a mesh cannot be joined now, the next pass tries again, and the instance does not fail.
   const auto nics = TRY(steps.Run("mesh", [&] { return JoinMeshes(instance); }));
+  (void)compute::MarkConsoleStart(FilesOf(id).console_log());  // A full disk must not stop it.
   const auto started = Start(instance, nics, steps);
   if (!started) return OnFailedRestart(instance, state.has_value(), started.error());
   log::Info("instance started again instance={}", id);

@@ -182,4 +182,16 @@ TEST_CASE("AgentTalk: invented values of a guest are not shown") {
   CHECK(replies[1]["unique"] == 77);
 }
 
+TEST_CASE("AgentTalk: an agent that was not just heard is asked once before an operation") {
+  TalkBed bed;
+  bed.Answer(true, "running");
+  CHECK(bed.talk.ConfirmAlive(bed.now));
+  bed.Wait(1s);
+  CHECK_FALSE(bed.talk.ConfirmAlive(bed.now));
+  CHECK_FALSE(bed.talk.ConfirmAlive(bed.now));
+  CHECK(bed.Said() == Words{"ping"});
+  bed.Hear({{"command", "pong"}});
+  CHECK(bed.talk.ConfirmAlive(bed.now));
+}
+
 }  // namespace

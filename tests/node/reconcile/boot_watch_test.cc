@@ -103,5 +103,48 @@ TEST_CASE("BootWatch: hostile words of an agent are not recorded") {
   CHECK(watch.facts() == LoginFacts{kConfiguring, "", "", true});
 }
 
+constexpr const char* kPanic = "[ 9.1] ---[ end Kernel panic - not syncing: sysrq ]---\r\n";
+
+TEST_CASE("BootWatch: a panic lasts until the next sign of life") {
+  BootWatch watch({}, kNow);
+  watch.Hear(Done(), kNow);
+  watch.ReadConsole(kPanic, kNow);
+  watch.ExpectStop(kNow);
+  watch.Tick(kNow + 1h);
+  CHECK(watch.facts().boot == kPanicked);
+  SECTION("of the agent") { watch.Hear({{"command", "pong"}}, kNow); }
+  SECTION("of the console") { watch.ReadConsole("box:~# ", kNow); }
+  CHECK(watch.facts().boot == kComplete);
+}
+
+TEST_CASE("BootWatch: a kernel that reboots after a panic has not halted") {
+  BootWatch watch({}, kNow);
+  watch.ReadConsole("Kernel panic - not syncing: sysrq\r\nRebooting in 5 seconds..\r\n", kNow);
+  watch.Tick(kNow + 1h);
+  CHECK(watch.facts().boot == kUnknown);
+}
+
+TEST_CASE("BootWatch: a boot is silent if an earlier one was not, and only running time counts") {
+  BootWatch watch({}, kNow);
+  watch.ReadConsole("box login: ", kNow);
+  SECTION("after a reset") { watch.Reset(); }
+  SECTION("after its own reboot") { watch.ReadConsole("\nreboot: Restarting system\n", kNow); }
+  watch.Tick(kNow + 1h, /*is_running=*/false);
+  CHECK(watch.facts().boot == kUnknown);
+  watch.Tick(kNow + 1h + BootWatch::kSilence);
+  CHECK(watch.facts().boot == kSilent);
+  watch.ReadConsole("GRUB\n", kNow + 2h);
+  watch.Tick(kNow + 3h);
+  CHECK(watch.facts().boot == kUnknown);
+}
+
+TEST_CASE("BootWatch: a guest without a serial console is never called silent") {
+  BootWatch watch({}, kNow);
+  watch.Hear(Done(), kNow);
+  watch.Reset();
+  watch.Tick(kNow + 1h);
+  CHECK(watch.facts().boot == kUnknown);
+}
+
 }  // namespace
 }  // namespace sf::reconcile

@@ -58,5 +58,14 @@ TEST_CASE("ConsoleSigns: takes no word that could be an option or a command") {
   CHECK(signs.host_keys().empty());
 }
 
+TEST_CASE("MarkPresentBoot: marks the later of the last start and the last reboot") {
+  const std::string mark(kBootMark);
+  CHECK(MarkPresentBoot("first\n", 100) == "first\n");
+  CHECK(MarkPresentBoot("old# new\n", 4) == "old# \n" + mark + "new\n");
+  CHECK(MarkPresentBoot("reboot: Power down\r\nnew", 100) ==
+        "reboot: Power down\r\n" + mark + "new");
+  CHECK(MarkPresentBoot("old\n", 0) == "old\n" + std::string(kSilentBootMark));
+}
+
 }  // namespace
 }  // namespace sf
