@@ -3,6 +3,7 @@
 sf_library(sf_images
   archive.cc
   blob_files.cc
+  cloud_config.cc
   config_drive.cc
   digest.cc
   fetch_rules.cc
@@ -25,4 +26,4 @@ sf_library(sf_images
   scrub.cc)
 target_link_libraries(sf_images
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM OpenSSL::Crypto
-  PRIVATE sf_templates PkgConfig::ARCHIVE)
+  PRIVATE sf_templates PkgConfig::ARCHIVE PkgConfig::YAML)

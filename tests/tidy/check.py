@@ -56,7 +56,7 @@ INCLUDES = (
     # Requests are checked before they become rows, by the pure functions of compute and images.
     ("node/control/", ("node/control/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                        "compute/device_names.h", "compute/domain_spec.h", "compute/platform.h", "images/user_data.h",
-                       "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
+                       "images/cloud_config.h", "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
     ("node/health/", ("node/health/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                       "node/base/")),
     ("node/notify/", ("node/notify/", "node/health/", "node/protocols/delivery.h", "node/base/")),
@@ -79,7 +79,7 @@ DOORS = {
     "CLI/": ("node/options/command_line.", "node/cli/command_line.cc", "node/help/help.cc"),
     "CommonCrypto/": ("node/protocols/web_socket.cc",),
     "archive": ("images/archive.", "net/services_image.", "node/cli/files/unpack."),
-    "yaml.h": ("node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),
+    "yaml.h": ("images/cloud_config.cc", "node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),
     "cppconn/": ("node/store/sql/connection.",),
     "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,

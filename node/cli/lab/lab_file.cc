@@ -62,6 +62,12 @@ std::string NameOf(const Pointer& at) {
   return fmt::format("{}[{}]", at.parent_pointer().back(), at.back());
 }
 
+bool LooksLikePath(const std::string& text) {
+  const bool is_word = text.find_first_of(" \n#{<") == std::string::npos;
+  return Exists(text) ||
+         (is_word && text.find_first_of("./") != std::string::npos && !DecodeBase64(text));
+}
+
 Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) {
   const std::string field = NameOf(at);
   if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
@@ -84,8 +90,12 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     if (number >= schema.value("minimum", number)) return number;
     return Fail(Code::kInvalid, "{} must be at least {}", field, schema["minimum"].dump());
   }
-  if (field == "user_data" && Exists(text))
-    Warn(fmt::format("user_data is the literal text '{}', not the contents of that file", text));
+  if (field == "user_data" && LooksLikePath(text)) {
+    Warn(
+        fmt::format("user_data is the literal text '{}', not the contents of that file; put them "
+                    "below 'user_data: |'",
+                    text));
+  }
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
 }
 

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "compute/domain_spec.h"
+#include "images/cloud_config.h"
 #include "images/image_ref.h"
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
@@ -193,6 +194,8 @@ void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
   for (const std::string& note : mended.notes) {
     if (note.starts_with(kWarning)) warnings.push_back("user data" + note.substr(kWarning.size()));
   }
+  if (const auto error = images::FindCloudConfigError(mended.text))
+    warnings.push_back("user data: cloud-init will ignore it, as it is not valid YAML: " + *error);
 }
 
 }  // namespace sf::control

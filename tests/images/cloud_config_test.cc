@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "images/cloud_config.h"
+
+#include "tests/catch.h"
+
+namespace sf::images {
+namespace {
+
+TEST_CASE("FindCloudConfigError: names the line and the column") {
+  CHECK(FindCloudConfigError("#cloud-config\npackages:\n\t- vim\n") ==
+        "line 3, column 1: a tab indents this line, but YAML allows only spaces");
+  CHECK_THAT(FindCloudConfigError("#cloud-config\na: b: c\n").value_or(""),
+             Catch::StartsWith("line 2, column 5: "));
+}
+
+TEST_CASE("FindCloudConfigError: finds nothing in what cloud-init accepts") {
+  for (const char* const text :
+       {"", "#!/bin/sh\n\tcat: a: b\n", "## template: jinja\n#cloud-config\n{% if a %}\n",
+        "#cloud-config", "#cloud-config\na: 1\na: !!binary aGk=\n", "#cloud-config\na: [b:]\n",
+        "#cloud-config\na: \"\\ud83d\\ude00\"\n", "#cloud-config\na: |\n  \tmake\n",
+        "#cloud-config\na: \"b\nc\"\n"}) {
+    INFO(text);
+    CHECK_FALSE(FindCloudConfigError(text));
+  }
+}
+
+TEST_CASE("FindCloudConfigError: gives up on deep nesting") {
+  CHECK_FALSE(FindCloudConfigError("#cloud-config\n" + std::string(1 << 20, '[')));
+}
+
+}  // namespace
+}  // namespace sf::images
