@@ -48,6 +48,15 @@ View WithIpv6(View view, const std::string& answer) {
   return view;
 }
 
+/// The client repeats a request for as long as it is too early.
+Result<std::string> Send(ApiClient& client, const endpoints::Operation& endpoint,
+                         const client::Names& names, const json& body) {
+  const InterruptionNotice notice(endpoint.method == endpoints::kGet
+                                      ? kNothingChanged
+                                      : "the request takes effect if the cluster has accepted it");
+  return client.CallForText(endpoint, names, body);
+}
+
 }  // namespace
 
 Result<void> AddPassword(const std::string& first, View& view, std::string& last) {
@@ -106,7 +115,7 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
   for (const Call& call : verb.calls) {
     const bool is_first = &call == &verb.calls.front();
     const endpoints::Operation& endpoint = call.endpoint;
-    answer = TRY(client.CallForText(endpoint, NamesFor(endpoint, verb, arguments), sent));
+    answer = TRY(Send(client, endpoint, NamesFor(endpoint, verb, arguments), sent));
     if (is_first) first_answer = answer;
     if (call.wait != nullptr && client.patience() > 0s) waited = call.wait(client, answer);
     // The view is for the answer of the last call. A script still learns what was begun.

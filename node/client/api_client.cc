@@ -148,6 +148,7 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
       TRY(CheckGuestRuns(*this, names.front()));
     if (attempt == 3 && listener_.waits_for) listener_.waits_for(answer.error().message);
     std::this_thread::sleep_for(kTooEarlyInterval);
+    if (listener_.check) TRY(listener_.check());
   }
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/cli/output/terminal.h"
 #include "node/types/apply_lock.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/service.h"
@@ -13,13 +12,20 @@
 namespace sf::cli {
 
 Result<void> LabLock::Take() {
+  TRY(AwaitTurn());
+  if (!held_) held_.emplace("the changes so far stay; run sf apply again to continue");
+  return {};
+}
+
+Result<void> LabLock::AwaitTurn() {
   using namespace std::chrono_literals;
   const auto patience = std::max(client_.patience(), 2 * kApplyLockTime);
+  const InterruptionNotice notice(kNothingChanged);
   bool has_said = false;
   return WaitUntil(client_, [&](Elapsed waited) -> Result<bool> {
     const auto taken = Ask(endpoints::kTakeApplyLock);
-    is_held_ = taken.has_value();
     if (taken) return true;
+    held_.reset();
     if (taken.error().reason != Reason::kLocked) return tl::unexpected(taken.error());
     if (waited >= patience) {
       return Fail(Code::kNotReady,
@@ -34,6 +40,7 @@ Result<void> LabLock::Take() {
 }
 
 Result<void> LabLock::Keep() {
+  TRY(HeldInterruption::Check());
   if (std::chrono::abs(Clock::now() - asked_) < kApplyLockTime / 5) return {};
   auto kept = Ask(endpoints::kRenewApplyLock);
   if (!kept && kept.error().reason == Reason::kLocked)
@@ -43,7 +50,8 @@ Result<void> LabLock::Keep() {
 
 void LabLock::Release() {
   // If this fails, the lock expires by itself.
-  if (std::exchange(is_held_, false)) (void)Ask(endpoints::kReleaseApplyLock);
+  if (held_) (void)Ask(endpoints::kReleaseApplyLock);
+  held_.reset();
 }
 
 Result<void> LabLock::Ask(const endpoints::Endpoint<ApplyLockRequest, void>& endpoint) {

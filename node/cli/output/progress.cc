@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <csignal>
 #include <cstdio>
 #include <string_view>
 
@@ -15,17 +14,7 @@
 namespace sf::cli {
 namespace {
 
-constexpr std::string_view kClearLine = "\r\033[K";
 constexpr std::int64_t kMiB = 1 << 20;
-
-/// Says that only the waiting has ended, and ends by the signal, so that a shell notices it.
-void OnInterrupt(int signal) {
-  constexpr std::string_view kText =
-      "\r\033[KStopped waiting; the operation continues in the background.\n";
-  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
-  std::signal(signal, SIG_DFL);
-  ::raise(signal);
-}
 
 std::string Done(std::string_view of_what, std::int64_t bytes, std::int64_t total) {
   if (bytes == 0) return "";
@@ -46,16 +35,13 @@ void Write(std::string_view text) {
 
 }  // namespace
 
-Progress::Progress() : visible_(::isatty(STDERR_FILENO) == 1) {
-  if (!visible_) return;
-  on_interrupt_ = std::signal(SIGINT, &OnInterrupt);
-  if (on_interrupt_ != SIG_DFL) std::signal(SIGINT, on_interrupt_);
-}
+Progress::Progress(const char* if_interrupted)
+    : visible_(::isatty(STDERR_FILENO) == 1), notice_(if_interrupted) {}
 
-Progress::~Progress() {
-  if (!visible_) return;
-  if (on_interrupt_ == SIG_DFL) std::signal(SIGINT, SIG_DFL);
-  Write(kClearLine);
+Progress::~Progress() { Clear(); }
+
+void Progress::Clear() const {
+  if (visible_) Write(kClearLine);
 }
 
 void Progress::Show(const std::string& name, std::string_view state, const ByteProgress& bytes) {

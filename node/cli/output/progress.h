@@ -6,6 +6,7 @@
 
 #include "node/base/result.h"
 #include "node/cli/client.h"
+#include "node/cli/output/terminal.h"
 #include "node/types/artifact.h"
 #include "node/types/instance_view.h"
 
@@ -17,7 +18,8 @@ namespace sf::cli {
 /// Thread: any one; one object at a time.
 class Progress {
  public:
-  Progress();
+  /// `if_interrupted` says what goes on after a signal, also without a terminal.
+  explicit Progress(const char* if_interrupted = "the operation continues in the background");
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
@@ -26,10 +28,12 @@ class Progress {
   /// Also shows the progress of the images for which `instance` waits.
   void Show(ApiClient& client, const InstanceView& instance);
   void ShowBytes(const std::string& what, std::uint64_t done, std::uint64_t total);
+  /// Call this before printing anything else.
+  void Clear() const;
 
  private:
   const bool visible_;
-  void (*on_interrupt_)(int) = nullptr;  ///< before this object
+  const InterruptionNotice notice_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 

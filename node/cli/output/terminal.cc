@@ -31,18 +31,23 @@ void RestoreTerminal(int signal) {
 std::atomic<int> interruption = 0;
 std::atomic<std::time_t> interrupted_at = 0;
 std::atomic<bool> is_in_grace = false;
-const char* volatile doing = "";
+std::atomic<const char*> doing = "";
+std::atomic<const char*> after_waiting = nullptr;
+std::atomic<int> holds = 0;
 
 void Write(const char* text) {
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text, std::strlen(text));
 }
 
+void EndBy(int signal) {
+  std::signal(signal, SIG_DFL);
+  ::raise(signal);
+}
+
 void OnInterruption(int signal) {
-  if (interruption == SIGTERM && signal == SIGTERM) {
+  if (interruption == signal) {
     // timeout(1) sends its one signal to the process, and again to the process group.
-    if (std::time(nullptr) - interrupted_at <= 1) return;
-    std::signal(signal, SIG_DFL);
-    ::raise(signal);
+    if (std::time(nullptr) - interrupted_at > 1) EndBy(signal);
     return;
   }
   interrupted_at = std::time(nullptr);
@@ -50,13 +55,25 @@ void OnInterruption(int signal) {
   Write("\nInterrupted: ");
   Write(doing);
   Write(".\n");
-  if (signal != SIGTERM) std::signal(signal, SIG_DFL);
 }
 
 void SayAndEnd(int signal) {
   OnInterruption(signal);
-  std::signal(signal, SIG_DFL);
-  ::raise(signal);
+  EndBy(signal);
+}
+
+void StopWaiting(int signal) {
+  if (::isatty(STDERR_FILENO) == 1) Write(kClearLine);
+  Write("Stopped waiting; ");
+  Write(after_waiting);
+  Write(".\n");
+  EndBy(signal);
+}
+
+void ReplaceHandler(int signal, void (*from)(int), void (*to)(int)) {
+  struct sigaction action = {};
+  ::sigaction(signal, nullptr, &action);
+  if (action.sa_handler == from) std::signal(signal, to);
 }
 
 }  // namespace
@@ -126,9 +143,21 @@ void SayIfInterrupted(const char* text) {
   }
 }
 
+InterruptionNotice::InterruptionNotice(const char* text) : outer_(after_waiting.exchange(text)) {
+  for (const int signal : {SIGINT, SIGTERM}) ReplaceHandler(signal, SIG_DFL, &StopWaiting);
+}
+
+InterruptionNotice::~InterruptionNotice() {
+  if (outer_ == nullptr) {
+    for (const int signal : {SIGINT, SIGTERM}) ReplaceHandler(signal, &StopWaiting, SIG_DFL);
+  }
+  after_waiting = outer_;
+}
+
 HeldInterruption::HeldInterruption(const char* what) {
+  if (holds++ > 0) return;
   interruption = 0;
-  doing = what;
+  outer_ = doing.exchange(what);
   for (std::size_t i = 0; i < kSignals.size(); ++i) {
     before_[i] = std::signal(kSignals[i], &OnInterruption);
     if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);  // as with nohup
@@ -136,10 +165,10 @@ HeldInterruption::HeldInterruption(const char* what) {
 }
 
 HeldInterruption::~HeldInterruption() {
+  if (--holds > 0) return;
+  doing = outer_;
   for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
-  if (interruption == 0) return;
-  std::signal(interruption, SIG_DFL);
-  ::raise(interruption);
+  if (interruption != 0) EndBy(interruption);
 }
 
 Result<void> HeldInterruption::Check() {

@@ -12,6 +12,8 @@
 
 namespace sf::cli {
 
+inline constexpr const char* kClearLine = "\r\033[K";
+
 /// The width of standard output; 0 if it is no terminal.
 std::size_t TerminalColumns();
 
@@ -45,8 +47,24 @@ void Hint(const std::string& text);
 /// From now on, SIGINT and SIGTERM print `text` before they end the process.
 void SayIfInterrupted(const char* text);
 
+/// While this object exists, SIGINT and SIGTERM print "Stopped waiting; " and `text` before they
+/// end the process. SayIfInterrupted() and HeldInterruption take precedence.
+class InterruptionNotice {
+ public:
+  explicit InterruptionNotice(const char* text);
+  ~InterruptionNotice();
+  InterruptionNotice(const InterruptionNotice&) = delete;
+  InterruptionNotice& operator=(const InterruptionNotice&) = delete;
+
+ private:
+  const char* const outer_;
+};
+
+inline constexpr const char* kNothingChanged = "nothing was changed";
+
 /// Delays the end of the process by a signal until this object is destroyed, so that nothing
-/// incomplete is left. A second signal ends the process at once.
+/// incomplete is left. A second signal, two seconds later, ends the process at once. Of nested
+/// objects, only the outermost has an effect.
 class HeldInterruption {
  public:
   /// `what` is done after the signal, as in "deleting what was uploaded".
@@ -74,6 +92,7 @@ class HeldInterruption {
  private:
   static constexpr std::array kSignals = {SIGINT, SIGTERM, SIGHUP};
   std::array<void (*)(int), kSignals.size()> before_ = {};
+  const char* outer_ = "";
 };
 
 }  // namespace sf::cli

@@ -23,7 +23,8 @@ std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
   constexpr std::chrono::seconds kForFirstSign{10};
   const InstanceView& instance = guest.instance;
   const bool has_login = instance.ssh_key || instance.user_data;
-  if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete)
+  if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete ||
+      guest.login.boot == BootState::kSilent || guest.login.boot == BootState::kPanicked)
     return {};
   if (IsUnderConstruction(instance.state)) return client.patience();
   if (instance.power_state != PowerState::kOn) return {};
@@ -45,6 +46,7 @@ Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
     };
     return std::ranges::none_of(guests, is_awaited);
   };
+  const InterruptionNotice notice(kNothingChanged);
   TRY(WaitUntil(client, have_booted));
   return guests;
 }
