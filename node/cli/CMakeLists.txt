@@ -36,6 +36,7 @@ sf_library(sf_cli
   lab/lab_trial.cc
   lab/yaml_reader.cc
   lab/yaml_writer.cc
+  output/boot_verdict.cc
   output/output.cc
   output/progress.cc
   output/terminal.cc

@@ -5,13 +5,17 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cctype>
+#include <map>
+#include <sstream>
 
 #include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/types/artifact.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
+#include "node/types/endpoints/networks.h"
 #include "node/types/group.h"
 #include "node/types/key_history.h"
 #include "node/types/login.h"
@@ -104,20 +108,31 @@ Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePo
           {"UUID", instance.uuid}};
 }
 
+std::string BootInWords(const InstanceView& instance) {
+  const BootState boot = instance.login.value_or(LoginView()).boot;
+  if (boot == BootState::kUnknown) return "";
+  const std::string verdict = ExplainBoot(instance);
+  return fmt::format("{}{}{}", ToString(boot), verdict.empty() ? "" : ": ", verdict);
+}
+
 Cells InstanceDetails(const InstanceView& instance) {
   const LoginView login = instance.login.value_or(LoginView());
   const char* const uefi = instance.secure_boot ? "UEFI with secure boot" : "UEFI";
   const std::size_t user_data = DecodeBase64(instance.user_data.value_or("")).value_or("").size();
-  return {{"Namespace", instance.name_space},
-          {"Node", instance.node},
-          {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
-          {"TPM", instance.windows ? "2.0" : ""},
-          {"Boot", login.boot == BootState::kUnknown ? "" : ToString(login.boot)},
-          {"Agent", instance.agent_state == kAgentNoContact ? "" : instance.agent_state},
-          {"Login user", login.user},
-          {"SSH key", instance.ssh_key},
-          {"User data", user_data == 0 ? "" : BytesInWords(static_cast<double>(user_data))},
-          {"Metadata", instance.metadata}};
+  Cells cells = {{"Namespace", instance.name_space},
+                 {"Node", instance.node},
+                 {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
+                 {"TPM", instance.windows ? "2.0" : ""},
+                 {"Boot", BootInWords(instance)},
+                 {"Agent", instance.agent_state == kAgentNoContact ? "" : instance.agent_state},
+                 {"Login user", login.user}};
+  std::istringstream keys(instance.ssh_key.value_or(""));
+  for (std::string key; std::getline(keys, key);)
+    cells.emplace_back("SSH key", std::string(Trimmed(key)));
+  cells.emplace_back("User data",
+                     user_data == 0 ? "" : BytesInWords(static_cast<double>(user_data)));
+  cells.emplace_back("Metadata", instance.metadata);
+  return cells;
 }
 
 bool SharesName(ApiClient& client, const InstanceView& instance) {
@@ -362,6 +377,27 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
        {"UUID", network.uuid},
        {"Metadata", network.metadata}},
       style);
+}
+
+Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& answer, Style style) {
+  const auto addresses = TRY(ParseAnswer<std::vector<AddressView>>(answer));
+  std::map<std::string, std::string> names;  // by UUID
+  const auto learn_names = [&](const auto& endpoint) {
+    const auto objects = client.Call(endpoint);
+    if (!objects || style.uuids) return;
+    for (const auto& object : *objects) names[object.uuid] = object.name;
+  };
+  learn_names(endpoints::kListInstances);
+  learn_names(endpoints::kListNetworks);
+  return TableOf(addresses, style, [&](const AddressView& address) -> Cells {
+    std::vector<std::string> user = address.user;
+    if (!user.empty() && names.contains(user.back())) user.back() = names.at(user.back());
+    const bool is_only_uuid = !style.uuids && address.comment.starts_with("interface ");
+    return {{"ADDRESS", address.address},
+            {"TYPE", address.type},
+            {"USER", fmt::to_string(fmt::join(user, " "))},
+            {"COMMENT", is_only_uuid ? "" : address.comment}};
+  });
 }
 
 Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string& answer,

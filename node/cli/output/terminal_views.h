@@ -25,6 +25,8 @@ Result<std::string> NetworksOnTerminal(ApiClient& client, const std::string& ans
 
 Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
+Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
 Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 Result<std::string> KeysOnTerminal(ApiClient& client, const std::string& answer, Style style);

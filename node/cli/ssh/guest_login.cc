@@ -6,6 +6,7 @@
 
 #include "node/base/reference.h"
 #include "node/base/stream_errors.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
@@ -22,19 +23,26 @@ using namespace std::chrono_literals;
 constexpr auto kLongestBoot = 1h;
 constexpr auto kLongestPenalty = 11min;
 constexpr auto kConsolePeriod = 1s;
+/// A guest that has booted gets this long to answer at its address.
+constexpr auto kLongestAbsence = 25s;
 constexpr int kComparedBytes = 1024;
 
 /// Waits for an SSH server, and for the end of a boot that is known to be under way.
 class ServerWatch {
  public:
-  explicit ServerWatch(std::chrono::seconds patience) : patience_(patience) {}
+  ServerWatch(std::chrono::seconds patience, bool gives_up_early)
+      : patience_(patience), gives_up_early_(gives_up_early) {}
 
   Result<bool> IsReady(ApiClient& client, Guest& guest) {
     const BootState boot = guest.login.boot;
     if (boot == BootState::kStopping || (guest.server.stream && Age() > kLongestIdle))
       guest.server = {};
+    if (boot != BootState::kComplete) absent_since_ = Clock::now();
     if (boot == BootState::kConfiguring || boot == BootState::kStopping) return false;
-    if (!guest.server.stream && !TRY(Greet(client, guest))) return false;
+    if (!guest.server.stream && !TRY(Greet(client, guest))) {
+      if (gives_up_early_) TRY(CheckMayAnswer(guest));
+      return false;
+    }
     return !guest.login.host_keys.empty() || Age() >= std::min(TimeForKeys(guest), patience_);
   }
 
@@ -49,6 +57,9 @@ class ServerWatch {
   /// Each refusal adds an event to the instance.
   static constexpr auto kPauseAfterPenalty = 3s;
 
+  /// A guest can fake a panic, so its server still gets a short attempt.
+  static constexpr auto kGreetingAfterPanic = 3s;
+
   Clock::duration Age() const { return Clock::now() - tried_; }
 
   /// A server starts before its keys reach the console, and the node reads that a moment later.
@@ -59,16 +70,37 @@ class ServerWatch {
     return boots ? 20s : 2s;
   }
 
+  Clock::duration TimeForGreeting(const Guest& guest) const {
+    if (!gives_up_early_) return kGreetingPatience;
+    if (guest.login.boot == BootState::kPanicked) return kGreetingAfterPanic;
+    return std::max<Clock::duration>(absent_since_ + kLongestAbsence - Clock::now(), 1s);
+  }
+
+  Result<void> CheckMayAnswer(const Guest& guest) const {
+    const InstanceView& instance = guest.instance;
+    if (guest.login.boot == BootState::kPanicked)
+      return Fail(Code::kTimeout, "{}: {}", instance.name, ExplainBoot(instance));
+    if (guest.login.boot != BootState::kComplete || Clock::now() - absent_since_ < kLongestAbsence)
+      return {};
+    const std::string ref = ReferenceTo(instance.name_space, instance.name);
+    return Fail(Code::kTimeout,
+                "{} has booted, but does not answer at its address ({}); try sf instance {}, or "
+                "wait with --async block",
+                instance.name, last_error_,
+                HasLiveAgent(guest) ? "execute " + ref + " ip address" : "console " + ref);
+  }
+
   Result<bool> Greet(ApiClient& client, Guest& guest) {
     if (is_penalised() && Age() < kPauseAfterPenalty) return false;
     const auto begun = Clock::now();
-    auto server = GreetSshServer(client, guest.instance.uuid);
+    auto server = GreetSshServer(client, guest.instance.uuid, TimeForGreeting(guest));
     tried_ = Clock::now();
     // A guest that comes up during the attempt answers only a repeated SYN.
     was_missing_ = was_missing_ || !server || tried_ - begun >= 1s;
     if (server) {
       guest.server = *std::move(server);
       last_error_.clear();
+      absent_since_ = tried_;
       return true;
     }
     const Error& error = server.error();
@@ -78,21 +110,27 @@ class ServerWatch {
       return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
     const bool was_penalised = is_penalised();
     last_error_ = error.message;
+    // A refusal is an answer, and an outage of the cluster says nothing about the guest.
+    if (is_penalised() || last_error_.ends_with("refused") || error.code == Code::kUnavailable)
+      absent_since_ = tried_;
     if (is_penalised() && !was_penalised && patience_ > 0s)
       Warn(fmt::format("waiting for {}: {}", guest.instance.name, kSshPenalty));
     return false;
   }
 
   const std::chrono::seconds patience_;
+  const bool gives_up_early_;
   bool was_missing_ = false;
   std::string last_error_;
   Clock::time_point tried_;
+  Clock::time_point absent_since_ = Clock::now();  ///< its last answer, or the end of its boot
 };
 
 std::string StateInWords(const Guest& guest) {
   switch (guest.login.boot) {
     case BootState::kConfiguring: return "booting";
     case BootState::kStopping: return "shutting down";
+    case BootState::kPanicked: return "kernel panic";
     default: return "waiting for its SSH server";
   }
 }
@@ -108,6 +146,23 @@ std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   if (guest.login.from_agent && guest.instance.agent_state == kAgentDegraded)
     return fmt::format("cloud-init failed in {0}; see sf instance consoledata {0}", name);
   return "";
+}
+
+tl::unexpected<Error> DidNotComeUp(const Guest& guest, const std::string& cause,
+                                   std::chrono::seconds silence) {
+  std::string why = ExplainBoot(guest.instance);
+  if (why.empty()) why = fmt::format("no console output for {} s", silence.count());
+  return Fail(Code::kNotReady, "{} did not come up{}: {}", guest.instance.name,
+              cause.empty() ? "" : " (" + cause + ")", why);
+}
+
+std::vector<std::string> FilesOf(const std::vector<SshKey>& keys) {
+  constexpr std::size_t kMaxOffered = kMaxAuthTries / 2;
+  std::vector<std::string> files;
+  for (const SshKey& key : keys) {
+    if (files.size() < kMaxOffered) files.push_back(key.identity);
+  }
+  return files;
 }
 
 }  // namespace
@@ -139,8 +194,8 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
                         std::chrono::seconds silence) {
   const std::string name = guest.instance.name;
 
-  Progress progress;
-  ServerWatch server(silence);
+  Progress progress("the guest is not affected");
+  ServerWatch server(silence, awaited == Awaited::kSshServerOrCause);
   std::string console;
   Elapsed changed{};
   Elapsed looked{};
@@ -172,11 +227,7 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
         return Fail(Code::kNotReady, "{}: {}", name, kSshPenalty);
       changed = waited;
     }
-    if (waited - changed >= silence) {
-      const std::string& cause = server.last_error();
-      return Fail(Code::kNotReady, "{} did not come up{}: no console output for {} s", name,
-                  cause.empty() ? "" : " (" + cause + ")", silence.count());
-    }
+    if (waited - changed >= silence) return DidNotComeUp(guest, server.last_error(), silence);
     if (waited > kLongestBoot)
       return Fail(Code::kNotReady, "{} did not come up within an hour; check its console", name);
     if (is_built) progress.Show(name, StateInWords(guest));
@@ -192,9 +243,15 @@ UserAt SplitUser(const std::string& text) {
   return {text.substr(0, at), text.substr(at + 1)};
 }
 
-Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance) {
+Awaited AwaitedByLogin(const ApiClient& client) {
+  return client.patience() > 1min ? Awaited::kSshServer : Awaited::kSshServerOrCause;
+}
+
+Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance, Awaited awaited) {
   Guest guest{instance};
-  const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
+  const auto arrived = AwaitGuest(client, guest, awaited, client.patience());
+  if (!arrived && arrived.error().code == Code::kTimeout)
+    return Fail(Code::kNotReady, "{}", arrived.error().message);
   if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
   if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
   if (guest.login.host_keys.empty()) {
@@ -206,14 +263,19 @@ Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance) {
 
 // User data may add keys that the instance does not show.
 std::vector<std::string> IdentitiesFor(const Guest& guest) {
-  constexpr std::size_t kMostGuesses = 3;  // A server ends the connection after six wrong keys.
-  auto keys = OwnKeysIn(guest.instance.ssh_key.value_or(""));
-  if (keys.empty()) keys = OwnKeys();
-  std::vector<std::string> identities;
-  for (const SshKey& key : keys) {
-    if (identities.size() < kMostGuesses) identities.push_back(key.identity);
-  }
-  return identities;
+  const auto keys = OwnKeysIn(guest.instance.ssh_key.value_or(""));
+  return FilesOf(keys.empty() ? OwnKeys() : keys);
+}
+
+std::vector<std::string> FittingIdentities(const Guest& guest) {
+  const std::string authorized = guest.instance.ssh_key.value_or("");
+  const auto keys = OwnKeysIn(authorized);
+  return FilesOf(keys.empty() ? AgentKeysIn(authorized) : keys);
+}
+
+std::vector<std::string> LoginIdentitiesFor(const Guest& guest) {
+  const auto fitting = FittingIdentities(guest);
+  return fitting.empty() ? IdentitiesFor(guest) : fitting;
 }
 
 bool HasLiveAgent(const Guest& guest) {

@@ -32,6 +32,9 @@ struct Guest {
 enum class Awaited : std::uint8_t {
   kHostKeys,   ///< The boot is complete, and the host keys are known.
   kSshServer,  ///< The guest is not known to be booting, and its SSH server answers.
+  /// The same, but a person waits. So a guest that has panicked, or has booted and still does not
+  /// answer at its address, ends the wait early, with kTimeout.
+  kSshServerOrCause,
 };
 
 /// Waits for `guest`, and updates it. Returns kNotReady if its console has been silent for
@@ -49,12 +52,20 @@ struct UserAt {
 };
 UserAt SplitUser(const std::string& text);
 
-/// Waits for the SSH server of `instance`. A guest that is silent
-/// for too long is still returned, because a login may work.
-Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance);
+/// Returns what a login awaits. Only --async block makes it wait for a guest that seems broken.
+Awaited AwaitedByLogin(const ApiClient& client);
 
-/// Returns the files of the user's keys that a login to `guest` offers.
+/// Waits for the SSH server of `instance`. A guest that is silent for too long is still returned,
+/// because a login may work.
+Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance, Awaited awaited);
+
+/// Returns the user's files of keys that a login to `guest` offers.
 std::vector<std::string> IdentitiesFor(const Guest& guest);
+/// Returns the files of the user's keys that `guest` was created with. For a key that only the
+/// ssh-agent has, that is a temporary file.
+std::vector<std::string> FittingIdentities(const Guest& guest);
+/// Returns FittingIdentities(), or else IdentitiesFor().
+std::vector<std::string> LoginIdentitiesFor(const Guest& guest);
 
 /// Returns whether an agent has answered in `guest`. It may not be ready for commands yet.
 bool HasLiveAgent(const Guest& guest);

@@ -46,14 +46,43 @@ Result<int> RunSsh(const std::vector<std::string>& words) {
   return ssh->Wait();
 }
 
+/// A call of the user's ssh.
+struct SshCall {
+  std::vector<std::string> options;  ///< begins with the program
+  std::string host;
+  std::vector<std::string> command = {};
+  std::size_t identities = 0;
+
+  Result<void> AddIdentity(const std::string& file) {
+    options.push_back(TRY(IdentityOption(file)));
+    ++identities;
+    return {};
+  }
+
+  SshCall WithOnlyItsIdentities() const {
+    SshCall call = *this;
+    call.options.emplace_back("-oIdentitiesOnly=yes");
+    return call;
+  }
+
+  std::vector<std::string> Words() const {
+    std::vector<std::string> words = options;
+    words.insert(words.end(), {"--", host});
+    words.insert(words.end(), command.begin(), command.end());
+    return words;
+  }
+};
+
 /// Tries a login that asks nothing, because the guest may have keys that the instance does not
 /// show. A server accepts a key before ssh needs its passphrase.
-Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& host) {
+Result<bool> RefusesAllKeys(SshCall call) {
   const SecretFile log_file = TRY(SecretFile::Make());
-  words.insert(words.begin() + 1, {"-E" + log_file.path(), "-oLogLevel=DEBUG1", "-oBatchMode=yes",
-                                   "-oClearAllForwardings=yes", "-oRemoteCommand=none", "-T"});
-  words.insert(words.end(), {"--", host, "true"});
-  const auto ssh = TRY(Program::Start(words, NoInput(), STDERR_FILENO));
+  std::erase_if(call.options, [](const std::string& one) { return one == "-N" || one == "-tt"; });
+  call.options.insert(call.options.begin() + 1,
+                      {"-E" + log_file.path(), "-oLogLevel=DEBUG1", "-oBatchMode=yes",
+                       "-oClearAllForwardings=yes", "-oRemoteCommand=none", "-T"});
+  call.command = {"true"};
+  const auto ssh = TRY(Program::Start(call.Words(), NoInput(), STDERR_FILENO));
   if (TRY(ssh->Wait()) != kSshFailed) return false;
   const std::string log = ReadWhole(log_file.path()).value_or("");
   const auto mentions = [&log](std::string_view text) {
@@ -63,23 +92,43 @@ Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& h
          !mentions("Server accepts key");
 }
 
-/// Offers a person to add their key, if ssh with these `words` is refused. It then adds the key to
-/// the `words`, too.
-Result<void> OfferKey(const ApiClient& client, const Guest& guest,
-                      std::vector<std::string>& words) {
-  const std::string name = guest.instance.name;
+/// Whether the keys of the ssh-agent, which ssh offers first, may use up the server's attempts.
+bool IsCrowdedOut(const SshCall& call) {
+  return call.identities > 0 && CountAgentKeys() + call.identities > kMaxAuthTries;
+}
+
+/// Offers the identities of `call` before the other keys of the ssh-agent. ssh cannot do that in
+/// one connection. Servers penalise refused logins, so identities that are only guessed get a
+/// connection of their own only if they need one.
+Result<int> RunWithIdentitiesFirst(const SshCall& call, bool are_guessed) {
+  const SshCall narrow = call.WithOnlyItsIdentities();
+  if (are_guessed) {
+    const bool needs_narrow = IsCrowdedOut(call) && !TRY(RefusesAllKeys(narrow));
+    return RunSsh((needs_narrow ? narrow : call).Words());
+  }
+  const int status = TRY(RunSsh(narrow.Words()));
+  if (status != kSshFailed || CountAgentKeys() == 0 || !TRY(RefusesAllKeys(narrow))) return status;
+  Warn("trying the keys of your ssh-agent instead");
+  return RunSsh(call.Words());
+}
+
+/// Offers a person to add their key, if `call` is refused. Returns whether it has added the key, to
+/// the guest and to `call`.
+Result<bool> OfferKey(const ApiClient& client, const Guest& guest, SshCall& call) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1 || !HasLiveAgent(guest) ||
-      WhyNoKeyFits(guest).empty() || !TRY(RefusesAllKeys(words, name)))
-    return {};
+      (IsCrowdedOut(call) && !TRY(RefusesAllKeys(call.WithOnlyItsIdentities()))) ||
+      !TRY(RefusesAllKeys(call)))
+    return false;
   // After a no, a password may still work.
   if (!Confirm(fmt::format("{} rejected all your SSH keys. sf can add your key through the agent.",
-                           name)))
-    return {};
+                           call.host)))
+    return false;
   const SshKey key = TRY(EnsureOwnKey());
-  words.push_back(TRY(IdentityOption(key.identity)));
+  TRY(call.AddIdentity(key.identity));
   // The local port uses `client` in its own thread.
   ApiClient own(client.settings(), client.listener());
-  return AddKeyByAgent(own, guest.instance.uuid, key.text);
+  TRY(AddKeyByAgent(own, guest.instance.uuid, key.text));
+  return true;
 }
 
 std::string NamedUser(const Arguments& given) {
@@ -87,43 +136,53 @@ std::string NamedUser(const Arguments& given) {
   return login.empty() ? SplitUser(Text(given, "instance")).user : login;
 }
 
+std::vector<std::string> HostKeyOptions(const Guest& guest, const SecretFile& known_hosts) {
+  if (guest.login.host_keys.empty()) return {"-oStrictHostKeyChecking=accept-new"};
+  return {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
+          "-oUserKnownHostsFile=" + known_hosts.path()};
+}
+
+std::vector<std::string> SessionOptions(const Arguments& given) {
+  std::vector<std::string> options;
+  for (const std::string& forward : All(given, "forward")) options.push_back("-L" + forward);
+  if (Has(given, "no-command")) options.emplace_back("-N");
+  // ssh refuses a command beside a RemoteCommand, which is meant for a login.
+  if (Has(given, "command") || Has(given, "no-command"))
+    options.emplace_back("-oRemoteCommand=none");
+  if (Has(given, "tty")) options.emplace_back("-tt");
+  return options;
+}
+
 Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView& instance) {
-  const bool has_identity = Has(given, "identity");
+  std::vector<std::string> identities =
+      Has(given, "identity") ? All(given, "identity") : FittingIdentities(Guest{instance});
+  const bool lacks_key = identities.empty();
   // The wait for a guest can be long. The login is tried all the same, because the image or the
   // user data may know the user.
-  if (!has_identity && !HasLiveAgent(Guest{instance}) && !instance.user_data) {
-    if (const std::string why = WhyNoKeyFits(Guest{instance}); !why.empty())
-      Hint("the login may fail: " + why);
-  }
-  Guest guest = TRY(ReachGuest(client, instance));
+  if (lacks_key && !HasLiveAgent(Guest{instance}) && !instance.user_data)
+    Hint("the login may fail: " + WhyNoKeyFits(Guest{instance}));
+  Guest guest = TRY(ReachGuest(client, instance, AwaitedByLogin(client)));
   const std::string uuid = instance.uuid;
   const bool has_server = guest.server.stream != nullptr;
   const auto known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0, {}, std::move(guest.server)));
-  std::vector<std::string> words = TunnelOptions(*port, uuid);
-  words.insert(words.begin(), "ssh");
-  if (guest.login.host_keys.empty()) {
-    words.emplace_back("-oStrictHostKeyChecking=accept-new");
-  } else {
-    words.insert(words.end(), {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
-                               "-oUserKnownHostsFile=" + known_hosts.path()});
-  }
+
+  SshCall call{{"ssh"}, instance.name, All(given, "command")};
+  for (const auto& options :
+       {TunnelOptions(*port, uuid), HostKeyOptions(guest, known_hosts), SessionOptions(given)})
+    call.options.insert(call.options.end(), options.begin(), options.end());
   std::string user = NamedUser(given);
   if (user.empty()) user = guest.login.user.value_or("");
-  if (!user.empty()) words.push_back("-l" + user);
-  for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
-    words.push_back(TRY(IdentityOption(file)));
-  if (!has_identity && user == guest.login.user) TRY(OfferKey(client, guest, words));
-  for (const std::string& forward : All(given, "forward")) words.push_back("-L" + forward);
-  if (Has(given, "no-command")) words.emplace_back("-N");
-  // ssh refuses a command beside a RemoteCommand, which is meant for a login.
-  if (Has(given, "command") || Has(given, "no-command")) words.emplace_back("-oRemoteCommand=none");
-  if (Has(given, "tty")) words.emplace_back("-tt");
-  words.insert(words.end(), {"--", instance.name});
-  for (const std::string& word : All(given, "command")) words.push_back(word);
+  if (!user.empty()) call.options.push_back("-l" + user);
+  if (lacks_key) identities = IdentitiesFor(guest);
+  for (const std::string& file : identities) TRY(call.AddIdentity(file));
 
-  const int status = TRY(RunSsh(words));
-  if (status == kSshFailed && has_server && !has_identity) {
+  // The keys of an instance are those of its login user.
+  const bool is_login_user = user == guest.login.user.value_or(user);
+  bool are_guessed = lacks_key || !(is_login_user || Has(given, "identity"));
+  if (lacks_key && user == guest.login.user) are_guessed = !TRY(OfferKey(client, guest, call));
+  const int status = TRY(RunWithIdentitiesFirst(call, are_guessed));
+  if (status == kSshFailed && has_server && lacks_key) {
     if (const std::string why = WhyNoKeyFits(guest); !why.empty()) Warn(why);
   }
   return status;
@@ -132,10 +191,10 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView&
 /// Runs the command as sf run does, but gives its words to the login shell, as ssh does.
 Result<int> RunReconnecting(ApiClient& client, const Arguments& given,
                             const InstanceView& instance) {
-  Guest guest = TRY(ReachGuest(client, instance));
+  Guest guest = TRY(ReachGuest(client, instance, Awaited::kSshServer));
   SshSession::Options options{
       .user = NamedUser(given), .identities = All(given, "identity"), .patience = kLongestOutage};
-  if (options.identities.empty()) options.identities = IdentitiesFor(guest);
+  if (options.identities.empty()) options.identities = LoginIdentitiesFor(guest);
   const HeldInterruption held("stopping the command");
   const auto ssh = TRY(SshSession::Open(client, guest, options));
   std::string line;

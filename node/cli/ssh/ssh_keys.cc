@@ -47,12 +47,18 @@ std::string WireNumber(std::size_t number) {
 std::string WireText(std::string_view text) { return WireNumber(text.size()).append(text); }
 
 /// Returns the public keys of the ssh-agent, one per line.
-std::string KeysOfAgent() {
+std::string ListAgentKeys() {
   if (std::getenv("SSH_AUTH_SOCK") == nullptr) return "";
   const auto listed = SecretFile::Make();
   if (!listed) return "";
   const auto program = Program::Start({"sh", "-c", "ssh-add -L 2>&1"}, -1, listed->descriptor());
   return program && (*program)->Wait() == 0 ? ReadWhole(listed->path()).value_or("") : "";
+}
+
+/// A password manager may ask its user each time, so the list is read once.
+const std::string& KeysOfAgent() {
+  static const std::string keys = ListAgentKeys();
+  return keys;
 }
 
 }  // namespace
@@ -100,6 +106,24 @@ std::vector<SshKey> OwnKeys() {
     if (file.extension() != ".pub" || file.string().ends_with("-cert.pub")) continue;
     auto key = ReadSshKey(file);
     if (key && (key->identity != file || key->IsIn(KeysOfAgent()))) keys.push_back(*std::move(key));
+  }
+  return keys;
+}
+
+std::size_t CountAgentKeys() {
+  return static_cast<std::size_t>(std::ranges::count(KeysOfAgent(), '\n'));
+}
+
+std::vector<SshKey> AgentKeysIn(std::string_view authorized_keys) {
+  static std::vector<SecretFile> files;
+  std::vector<SshKey> keys;
+  std::istringstream lines(KeysOfAgent());
+  for (SshKey key; std::getline(lines, key.text);) {
+    if (!key.IsIn(authorized_keys)) continue;
+    auto file = SecretFile::Make(key.text + "\n", ".pub");
+    if (!file) continue;
+    key.identity = files.emplace_back(*std::move(file)).path();
+    keys.push_back(key);
   }
   return keys;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -8,6 +9,9 @@
 #include "node/base/result.h"
 
 namespace sf::cli {
+
+/// By default, an SSH server hangs up after this many wrong keys.
+inline constexpr std::size_t kMaxAuthTries = 6;
 
 /// Describes one of the user's SSH keys.
 struct SshKey {
@@ -32,6 +36,10 @@ std::vector<SshKey> OwnKeys();
 Result<SshKey> EnsureOwnKey();
 /// Returns those of OwnKeys() that are in `authorized_keys`.
 std::vector<SshKey> OwnKeysIn(std::string_view authorized_keys);
+
+/// Returns the keys of the ssh-agent that are in `authorized_keys`. Their files end with sf.
+std::vector<SshKey> AgentKeysIn(std::string_view authorized_keys);
+std::size_t CountAgentKeys();
 
 /// Holds a new Ed25519 key, in the formats of OpenSSH.
 struct KeyPair {

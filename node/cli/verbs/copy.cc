@@ -21,20 +21,43 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A location on the command line is PATH or [USER@]INSTANCE:PATH.
+/// A location on the command line is PATH or [USER@][NAMESPACE/]INSTANCE:PATH.
 struct Location {
   std::optional<std::string> guest;
   std::string path;
 };
 
-// A word with a slash before its first colon is a local path, as for scp.
-Location ToLocation(const std::string& word) {
+/// Splits `word` at its first colon.
+Location InGuest(const std::string& word) {
   const std::size_t colon = word.find(':');
-  if (colon == 0 || colon == std::string::npos || word.find('/') < colon) return {{}, word};
   std::string path = word.substr(colon + 1);
   // Relative paths begin in the user's home, so the tilde is not needed.
   if (path == "~" || path.starts_with("~/")) path.replace(0, 1, ".");
   return {word.substr(0, colon), path.empty() ? "." : path};
+}
+
+/// A word with a slash before its first colon is a local path, as for scp.
+bool NamesInstance(const std::string& word) {
+  const std::size_t colon = word.find(':');
+  return colon != 0 && colon != std::string::npos && word.find('/') > colon;
+}
+
+/// Whether `word` is NAMESPACE/INSTANCE:PATH, and not a file here.
+bool NamesInstanceOfNamespace(const std::string& word) {
+  const std::size_t slash = word.find('/');
+  return slash != 0 && slash < word.find(':') && !word.starts_with('.') &&
+         NamesInstance(word.substr(slash + 1)) && !Exists(word);
+}
+
+std::vector<Location> ToLocations(const std::vector<std::string>& words) {
+  // Beside a plain instance, dir/a:b is a local file that may not exist yet.
+  const auto is_in_guest =
+      std::ranges::any_of(words, &NamesInstance) ? &NamesInstance : &NamesInstanceOfNamespace;
+  std::vector<Location> locations;
+  locations.reserve(words.size());
+  for (const std::string& word : words)
+    locations.push_back(is_in_guest(word) ? InGuest(word) : Location{{}, word});
+  return locations;
 }
 
 /// Returns the name that `path` gets in a folder, or "." if only its content is meant.
@@ -131,8 +154,7 @@ Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
 }
 
 Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/) {
-  std::vector<Location> sources;
-  for (const std::string& word : All(given, "paths")) sources.push_back(ToLocation(word));
+  std::vector<Location> sources = ToLocations(All(given, "paths"));
   if (std::ranges::count(All(given, "paths"), "-") > 0)
     return Fail(
         Code::kInvalid,
@@ -142,10 +164,11 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
   sources.pop_back();
   const auto [user, name] = SplitUser(TRY(GuestOf(sources, destination)));
 
-  Guest guest = TRY(ReachGuest(client, TRY(client.Call(endpoints::kGetInstance, {name}))));
+  const InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {name}));
+  Guest guest = TRY(ReachGuest(client, instance, AwaitedByLogin(client)));
   SshSession::Options options{.user = Has(given, "login") ? Text(given, "login") : user,
                               .identities = All(given, "identity")};
-  if (options.identities.empty()) options.identities = IdentitiesFor(guest);
+  if (options.identities.empty()) options.identities = LoginIdentitiesFor(guest);
   const auto ssh = TRY(SshSession::Open(client, guest, options));
   const auto status = CopyEach(*ssh, sources, destination);
   if (status) return Outcome{.text = {}, .status = *status};

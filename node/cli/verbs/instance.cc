@@ -8,6 +8,7 @@
 #include "node/base/text.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
@@ -22,6 +23,7 @@
 #include "node/cli/verbs/remove_key.h"
 #include "node/cli/verbs/restore.h"
 #include "node/cli/verbs/streams.h"
+#include "node/types/console_signs.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
@@ -160,7 +162,7 @@ Verb AddInterfaceVerb() {
 Result<void> WaitUntilOff(ApiClient& client, const Arguments& given,
                           const std::string& /*answer*/) {
   InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
-  Progress progress;
+  Progress progress("the node keeps asking the guest to shut down");
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
     if (instance.power_state == PowerState::kOff || client.patience().count() == 0) return true;
     if (waited >= client.patience()) {
@@ -304,6 +306,33 @@ Result<Outcome> PrintScreenshot(ApiClient& client, const Arguments& given, Style
   return Outcome{Render(RawText(), style, picture)};
 }
 
+Result<Outcome> PrintConsoleLog(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& instance = Text(given, "instance");
+  ConsoleQuery query{.mark_boot = style.columns > 0 && style == Style::kPretty};
+  if (Has(given, "length")) query.length = TRY(WholeNumber("length", Text(given, "length")));
+  const std::string log = TRY(client.Call(endpoints::kGetConsoleLog, {instance}, query));
+  Outcome outcome{Render(RawText(), style, log)};
+  if (query.mark_boot && (log.empty() || log.ends_with(kSilentBootMark))) {
+    outcome.text +=
+        fmt::format("{}To see the screen: {}\n", log.empty() ? "The log is empty. " : "",
+                    Printable(ScreenshotCommand(instance)));
+  }
+  return outcome;
+}
+
+Verb ConsoleLogVerb() {
+  Verb verb = MakeVerb(
+      "consoledata", endpoints::kGetConsoleLog,
+      "Print the end of the serial console's output. On a terminal, a line marks where the "
+      "present boot begins.",
+      "consoledata web1 -- -1", RawText(),
+      {kInstance,
+       {"[length]", "number of bytes (default 10240); -1 for all", &ConsoleQuery::length,
+        Type::kNumber}});
+  verb.run = &PrintConsoleLog;
+  return verb;
+}
+
 std::vector<Verb> CopyVerbs() {
   Verb screenshot =
       MakeVerb("screenshot", endpoints::kTakeScreenshot, "Print a screenshot, as a PNG.",
@@ -354,13 +383,7 @@ Noun InstanceNoun() {
                         "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()})),
        MakeVerb("interfaces", endpoints::kListInstanceInterfaces, "List the NICs of an instance.",
                 "interfaces web1", Table(InterfaceColumns()), {kInstance}),
-       AddInterfaceVerb(),
-       MakeVerb("consoledata", endpoints::kGetConsoleLog,
-                "Print the end of the serial console's output.", "consoledata web1 -- -1",
-                RawText(),
-                {kInstance,
-                 {"[length]", "number of bytes (default 10240); -1 for all", &ConsoleQuery::length,
-                  Type::kNumber}}),
+       AddInterfaceVerb(), ConsoleLogVerb(),
        MakeVerb("consoledelete", endpoints::kClearConsoleLog,
                 "Clear the log of the serial console.", "consoledelete web1", Nothing(),
                 {kInstance}),

@@ -10,6 +10,7 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_hosts.h"
+#include "node/cli/ssh/ssh_keys.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
@@ -33,7 +34,14 @@ std::string HostBlock(const std::string& hosts, const Guest& guest, const std::s
                       const std::string& flags) {
   std::string block = fmt::format("Host {}\n", hosts);
   // Other keys of an SSH agent would use up the server's six attempts.
-  if (WhyNoKeyFits(guest).empty()) block += "  IdentitiesOnly yes\n";
+  if (WhyNoKeyFits(guest).empty()) {
+    block += "  IdentitiesOnly yes\n";
+  } else if (CountAgentKeys() > kMaxAuthTries && !FittingIdentities(guest).empty()) {
+    Warn(
+        fmt::format("only your ssh-agent has the key of {}, so ssh may try too many others first; "
+                    "save the public key as ~/.ssh/NAME.pub, and repeat this command",
+                    guest.instance.name));
+  }
   if (guest.login.user && IsLoginUser(*guest.login.user))
     block += fmt::format("  User {}\n", *guest.login.user);
   for (const std::string& file : IdentitiesFor(guest)) {
@@ -94,8 +102,9 @@ Result<Guest> FindGuest(ApiClient& client, const Arguments& given) {
 Result<Outcome> ProxySsh(ApiClient& client, const Arguments& given, Style /*style*/) {
   Guest guest = TRY(FindGuest(client, given));
   // A server may answer although the boot has not ended in time.
-  if (const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
+  if (const auto arrived = AwaitGuest(client, guest, AwaitedByLogin(client), client.patience());
       !arrived) {
+    if (arrived.error().code == Code::kTimeout) return tl::unexpected(arrived.error());
     auto server = GreetSshServer(client, guest.instance.uuid);
     if (!server) return tl::unexpected(arrived.error());
     guest.server = *std::move(server);

@@ -18,6 +18,7 @@
 
 #include "node/base/descriptor_flags.h"
 #include "node/base/number.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/program.h"
 #include "node/protocols/socket_stream.h"
@@ -136,6 +137,14 @@ Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter
   return Fail(Code::kConflict, "{}", why);
 }
 
+/// The console begins with the end of its log, which may be that of an earlier boot.
+void HintAtBrokenBoot(ApiClient& client, const std::string& ref) {
+  if (::isatty(STDERR_FILENO) != 1) return;
+  const auto instance = client.Call(endpoints::kGetInstance, {ref});
+  if (const std::string verdict = instance ? ExplainBoot(*instance) : ""; !verdict.empty())
+    Hint(verdict);
+}
+
 Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
   const std::string& instance = Text(given, "instance");
   auto stream = TRY(OpenStream(client, instance, {.to = "console", .take = Has(given, "take")}));
@@ -145,6 +154,7 @@ Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
   {
     Hint(fmt::format("connected to {}; to disconnect, type ~. at the beginning of a line",
                      instance));
+    HintAtBrokenBoot(client, instance);
     constexpr std::size_t kSerialColumns = 80;
     if (const std::size_t columns = TerminalColumns();
         columns != 0 && columns != SIZE_MAX && columns != kSerialColumns)
@@ -258,12 +268,13 @@ std::vector<Verb> StreamVerbs() {
 }
 
 // A stream opens before the guest has accepted the connection, so only a greeting shows a server.
-Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance) {
-  constexpr int kLooks = 60;
+Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance,
+                                     std::chrono::nanoseconds patience) {
   constexpr int kLookMs = 500;
   GreetedStream server;
   server.stream = TRY(OpenStream(client, instance, {.to = "tcp/22"}));
-  for (int look = 0; look < kLooks; ++look) {
+  const auto deadline = std::chrono::steady_clock::now() + patience;
+  while (std::chrono::steady_clock::now() < deadline) {
     const auto arrival = server.stream->Read(server.greeting);
     if (!arrival) return Fail(Code::kNotReady, "{}", arrival.error().message);
     if (server.greeting.starts_with("Not allowed at this time"))

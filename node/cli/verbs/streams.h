@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -68,8 +69,11 @@ inline constexpr std::string_view kSshPenalty =
     "its SSH server is temporarily refusing connections, probably after failed logins; this "
     "usually lasts under a minute, and at most ten";
 
+inline constexpr std::chrono::seconds kGreetingPatience{30};
+
 /// Connects to port 22 of an instance. kNotReady: no server answers there, or kSshPenalty.
-Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);
+Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance,
+                                     std::chrono::nanoseconds patience = kGreetingPatience);
 
 /// Prints the greeting, and connects standard input and output to the stream until it ends.
 Result<void> RelayStandardStreams(GreetedStream server);

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A guest that cannot boot, has panicked, or has lost its address does not look like one that works."""
+
+from support.case import guest
+from support.cluster import BOOT, slow, wait_for
+from support.debian_case import BOOT_SECONDS
+from support.run_case import RunTest
+from support.sf_program import NOT_READY
+from support.ssh_agent import MAX_AUTH_TRIES, make_key, ssh_agent
+
+PANIC = "echo {seconds} >/proc/sys/kernel/panic; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &"
+
+
+class BrokenGuest(RunTest):
+    guest_name, memory, boot_seconds = "tiny", 128, BOOT
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.image = cls.images.offer(f"/broken/{cls.guest_name}.qcow2", guest(cls.guest_name))
+        (cls.home / ".ssh").mkdir()
+        make_key(cls.home / ".ssh/id_ed25519")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.sf("instance", "create", "box", self.image, "--memory", str(self.memory))
+        self.box = self.client.show("box")["uuid"]
+        self.addCleanup(self.client.delete, self.box)
+        self.wait_boot("complete")
+
+    def wait_boot(self, state: str) -> None:
+        wait_for(lambda: self.client.show(self.box)["login"]["boot"] == state, self.boot_seconds,
+                 f"the boot is {state}", lambda: f"{self.client.show(self.box)}\n{self.client.console(self.box)}")
+
+    def execute(self, line: str) -> str:
+        return self.sf("instance", "execute", "box", line)
+
+    def shown(self, *words: str) -> str:
+        return self.typed(*words, SHAKENFIST_ASYNC="pause")[1].replace("\r", "")
+
+    def check_wrong_address(self) -> None:
+        self.execute("for nic in $(ls /sys/class/net | grep -v lo); do ip address flush dev $nic; done")
+        self.assertRegex(self.fails(255, "ssh", "box", "true", SHAKENFIST_ASYNC="pause"),
+                         "box has booted, but does not answer at its address.* execute box")
+
+    def check_panic(self) -> None:
+        self.execute(PANIC.format(seconds=0))
+        self.wait_boot("panicked")
+        self.assertRegex(self.shown("instance", "show", "box"), "Boot: +panicked: .*kernel panic")
+        self.assertIn("kernel panic", self.fails(255, "ssh", "box", "true", SHAKENFIST_ASYNC="pause"))
+        self.assertIn("kernel panic", self.fails(NOT_READY, "instance", "execute", "box", "true",
+                                                 SHAKENFIST_ASYNC="pause"))
+        self.warns("will not obey", "instance", "reboot", "box")
+        self.assertEqual(1, self.client.history(self.box).count("console shows a kernel panic"))
+        self.sf("instance", "reboot", "--hard", "box")
+        self.wait_boot("complete")
+        self.assertRegex(self.shown("instance", "consoledata", "box", "--", "-1"),
+                         r"(?s)end Kernel panic[^\n]*\n+--- This boot begins here")
+
+    def check_no_boot_sector(self) -> None:
+        self.execute("dd if=/dev/zero of=/dev/vda bs=512 count=1 conv=fsync 2>&1")
+        self.sf("instance", "reboot", "--hard", "box")
+        self.assertRegex(self.shown("instance", "consoledata", "box"),
+                         r"--- This boot has printed nothing.*\n.*sf instance screenshot box")
+        self.assertNotIn("This boot", self.client.console(self.box) + self.sf("instance", "consoledata", "box"))
+        self.wait_boot("silent")
+        self.assertRegex(self.shown("instance", "show", "box"), "Boot: +silent: .*screenshot")
+
+
+class Tiny(BrokenGuest):
+    def test_a_panic_is_named_until_a_reset(self) -> None:
+        self.check_panic()
+
+    @slow
+    def test_a_lost_address_and_a_lost_boot_sector_are_named(self) -> None:
+        self.check_wrong_address()
+        self.check_no_boot_sector()
+
+    @slow
+    def test_a_guest_that_reboots_itself_is_not_broken_and_runs_a_waiting_command_once(self) -> None:
+        for reboot in (PANIC.format(seconds=1), "(sleep 1; reboot -f) >/dev/null 2>&1 &"):
+            seen = len(self.client.console(self.box))
+            self.execute(reboot)
+            self.client.wait_console(self.box, "Rebooting in|Restarting system", 30, after=seen)
+            self.assertEqual("once\n", self.execute("echo once >>/tmp/mark; cat /tmp/mark"))
+        self.assertNotIn("kernel panic", self.client.history(self.box))
+
+    @slow
+    def test_a_faked_panic_stops_no_login(self) -> None:
+        self.execute("(sleep 1; echo '---[ end Kernel panic - not syncing ]---' >/dev/console) >/dev/null 2>&1 &")
+        self.client.wait_console(self.box, "end Kernel panic", 30)
+        self.assertEqual("box\n", self.sf("ssh", "box", "hostname", SHAKENFIST_ASYNC="pause"))
+        self.assertEqual("box\n", self.execute("hostname"))
+        self.wait_boot("complete")
+
+
+@slow
+class Debian(BrokenGuest):
+    guest_name, memory, boot_seconds = "debian13", 768, BOOT_SECONDS
+
+    def check_full_ssh_agent(self) -> None:
+        agent = self.enterContext(ssh_agent(MAX_AUTH_TRIES))
+        for flags in ((), ("-i", f"{self.home}/.ssh/id_ed25519")):
+            self.assertEqual("box\n", self.sf("ssh", *flags, "box", "hostname", **agent))
+
+    def check_missed_requests(self) -> None:
+        self.sf("instance", "stop", "box")
+        self.sf("instance", "start", "box")
+        self.sf("instance", "stop", "box")
+        self.sf("instance", "start", "box")
+        seen = len(self.client.console(self.box))
+        self.sf("instance", "reboot", "box")
+        self.client.wait_console(self.box, "reboot: Power down", self.boot_seconds, after=seen)
+        self.wait_boot("complete")
+
+    def test_all_of_it_with_openssh_systemd_and_our_agent(self) -> None:
+        self.check_full_ssh_agent()
+        self.check_missed_requests()
+        self.check_wrong_address()
+        self.check_panic()
+        self.check_no_boot_sector()
