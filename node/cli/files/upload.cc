@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/files/upload.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -8,8 +10,11 @@
 #include <fstream>
 #include <thread>
 
+#include "node/base/file.h"
+#include "node/cli/files/file_tree.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/ssh/program.h"
 #include "node/types/endpoints/images.h"
 
 namespace sf::cli {
@@ -62,6 +67,19 @@ void DeleteUpload(ApiClient& client, const std::string& upload) {
 
 }  // namespace
 
+Result<std::optional<SecretFile>> SpoolIfPipe(const std::string& path) {
+  if (std::error_code ignored; !std::filesystem::is_fifo(path, ignored)) return std::nullopt;
+  const FileDescriptor pipe(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (pipe.get() < 0) return FailErrno("read", path);
+  SecretFile copy = TRY(SecretFile::Make());
+  TRY(BytesOf(pipe.get(), path)([&copy](std::string_view bytes) -> Result<void> {
+    TRY(HeldInterruption::Check());
+    if (WriteAll(copy.descriptor(), bytes)) return {};
+    return FailErrno("write", copy.path());
+  }));
+  return std::optional(std::move(copy));
+}
+
 Result<void> WithUpload(ApiClient& client, const std::string& path, const std::string& name,
                         const UploadTarget& target,
                         const std::function<Result<void>(const std::string&)>& use) {
@@ -69,7 +87,8 @@ Result<void> WithUpload(ApiClient& client, const std::string& path, const std::s
   if (std::filesystem::is_directory(path, ignored))
     return Fail(Code::kInvalid,
                 "{} is a directory: pack it into one file first, for example with tar", path);
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
+  const auto spooled = TRY(SpoolIfPipe(path));
+  std::ifstream file(spooled ? spooled->path() : path, std::ios::binary | std::ios::ate);
   if (!file) return Fail(Code::kInvalid, "cannot read {}: {}", path, std::strerror(errno));
   const auto total = static_cast<std::uint64_t>(file.tellg());
   file.seekg(0);

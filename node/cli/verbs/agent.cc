@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/agent.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "node/base/text.h"
@@ -24,10 +25,13 @@ const Parameter kAgentOf = {"instance", "its name or UUID"};
 /// Prints the password only when the guest has taken it.
 Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style style) {
   std::string answer;
-  const PasswordView made = TRY(client.Call(endpoints::kSetPassword, {Text(given, "instance")}, {},
-                                            {.needs_newer_node = true, .text = &answer}));
-  const auto operation = TRY(client.Call(endpoints::kGetAgentOperation, {made.operation_uuid}));
-  const CommandResult result = TRY(AwaitOperation(client, operation)).result;
+  PasswordView made;
+  const auto request = [&]() -> Result<AgentOperationView> {
+    made = TRY(client.Call(endpoints::kSetPassword, {Text(given, "instance")}, {},
+                           {.needs_newer_node = true, .text = &answer}));
+    return client.Call(endpoints::kGetAgentOperation, {made.operation_uuid});
+  };
+  const CommandResult result = TRY(RunOperation(client, request)).result;
   if (result.return_code.value_or(0) != 0)
     return Fail(Code::kConflict, "cannot set the password in the guest: {}", result.errors);
   json shown = json::parse(answer);
@@ -64,6 +68,32 @@ Verb AddLoginKeyVerb() {
       "Authorize an SSH key through the agent. It is stored on the disk, so a rebuild removes it.",
       "add-key web1", Nothing(), {kAgentOf, {"[file]", "public key file (default: your own key)"}});
   verb.run = &AddLoginKey;
+  return verb;
+}
+
+Result<Outcome> Cancel(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& instance = Text(given, "instance");
+  const auto queue = TRY(client.Call(endpoints::kListAgentOperations, {instance}));
+  const bool is_named = Has(given, "operation");
+  const auto found =
+      is_named ? std::ranges::find(queue, Text(given, "operation"), &AgentOperationView::uuid)
+               : queue.begin();
+  if (found == queue.end()) {
+    return Fail(Code::kNotFound, "{} has no unfinished agent operation{}", instance,
+                is_named ? " " + Text(given, "operation") : "");
+  }
+  const std::string fate = TRY(CancelOperation(client, found->uuid));
+  return Outcome{Render(Lines(), style, JsonText(json(fate)))};
+}
+
+Verb CancelVerb() {
+  Verb verb = MakeVerb(
+      "cancel", endpoints::kDeleteAgentOperation,
+      "Cancel an agent operation, so that the next one can begin. A command that has begun goes "
+      "on in the guest, unless it was started with --stdin or --timeout.",
+      "cancel web1", Lines(),
+      {kAgentOf, {"[operation]", "its UUID (default: the oldest unfinished one)"}});
+  verb.run = &Cancel;
   return verb;
 }
 
@@ -104,6 +134,7 @@ std::vector<Verb> AgentVerbs() {
           AgentExecuteVerb(),
           AgentUploadVerb(),
           AgentDownloadVerb(),
+          CancelVerb(),
           MakeVerb("operations", endpoints::kListAgentOperations, "List agent operations.",
                    "operations web1 --all",
                    Table({{"UUID", &AgentOperationView::uuid},

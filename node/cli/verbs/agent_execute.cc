@@ -42,23 +42,11 @@ Result<RunCommandRequest> ToRunRequest(const Arguments& given) {
   return request;
 }
 
-/// A signal deletes the operation, which kills its command.
 Result<CompletedOperation> RunKillable(ApiClient& client, const Arguments& given) {
   const RunCommandRequest request = TRY(ToRunRequest(given));
-  const HeldInterruption held("killing the command");
-  const auto is_interrupted = [](const Error& /*too_early*/) {
-    return HeldInterruption::Signal() != 0;
-  };
-  const AgentOperationView operation =
-      TRY(client.Call(endpoints::kRunInGuest, {Text(given, "instance")}, request,
-                      {.caller_waits = is_interrupted}));
-  auto done = AwaitOperation(client, operation);
-  if (done || HeldInterruption::Signal() == 0) return done;
-  if (const auto deleted = client.Call(endpoints::kDeleteAgentOperation, {operation.uuid});
-      !deleted) {
-    Warn("the command may still be running: " + deleted.error().message);
-  }
-  return done;
+  return RunOperation(client, [&] {
+    return client.Call(endpoints::kRunInGuest, {Text(given, "instance")}, request);
+  });
 }
 
 Result<CompletedOperation> RunPlain(ApiClient& client, const Arguments& given) {

@@ -25,9 +25,11 @@ bool NeedsUpgrade(const Result<AgentOperationView>& asked) {
   return !asked && asked.error().reason == Reason::kUpgradeNeeded;
 }
 
-Result<bool> IsGuestDirectory(ApiClient& client, const Arguments& given, const std::string& path) {
+/// Runs test(1) in the guest. With --async continue, sf cannot wait for that, and assumes false.
+Result<bool> TestInGuest(ApiClient& client, const Arguments& given, std::string_view test,
+                         const std::string& path) {
   if (client.patience().count() == 0) return false;
-  const std::string command = "test -d " + ShellQuoted(path);
+  const std::string command = fmt::format("test {} {}", test, ShellQuoted(path));
   return TRY(ExecuteAndWait(client, Text(given, "instance"), command)).result.return_code == 0;
 }
 
@@ -37,22 +39,44 @@ Result<void> CheckModeIsOctal(const std::string& text) {
   return Fail(Code::kInvalid, "--mode {} is not an octal number", text);
 }
 
+/// Converts 0640 to "u=rw,g=r,o=".
+std::string InSymbols(int mode) {
+  const auto letters = [mode](int shift) {
+    const int bits = mode >> shift;
+    return fmt::format("{}{}{}", (bits & 4) != 0 ? "r" : "", (bits & 2) != 0 ? "w" : "",
+                       (bits & 1) != 0 ? "x" : "");
+  };
+  return fmt::format("u={},g={},o={}", letters(6), letters(3), letters(0));
+}
+
 /// That of the file, unless --mode names another one. The API would read 755 as a decimal number.
-json ModeToUpload(const Arguments& given) {
+/// Symbols change the mode of an existing target, or else that of the file.
+Result<json> ModeToUpload(ApiClient& client, const Arguments& given, const std::string& target) {
   std::error_code ignored;
-  int mode = static_cast<int>(std::filesystem::status(Text(given, "file"), ignored).permissions() &
-                              std::filesystem::perms::all);
+  const int own =
+      static_cast<int>(std::filesystem::status(Text(given, "file"), ignored).permissions() &
+                       std::filesystem::perms::all);
   const std::string& text = Text(given, "mode");
   const char* const end = text.data() + text.size();
-  return std::from_chars(text.data(), end, mode, 8).ptr == end ? json(mode) : json(text);
+  if (int mode = own; std::from_chars(text.data(), end, mode, 8).ptr == end) return json(mode);
+  if (text.find_first_of("+-=") == std::string::npos ||
+      TRY(TestInGuest(client, given, "-e", target)))
+    return json(text);
+  return json(InSymbols(own) + "," + text);
 }
+
+struct FileToPut {
+  std::string instance;
+  std::string source;
+  std::string target;
+  json mode;
+};
 
 /// Uploads the file as a temporary artifact with a unique name. The operation keeps the data that
 /// it needs, so the artifact is deleted as soon as the operation exists.
-Result<AgentOperationView> PutAsBlob(ApiClient& client, const Arguments& given,
-                                     const std::string& path) {
-  auto uploaded = UploadFile(client, Text(given, "file"), "for-instance-" + RandomHex(8),
-                             {.artifact_type = "other"});
+Result<AgentOperationView> PutAsBlob(ApiClient& client, const FileToPut& file) {
+  auto uploaded =
+      UploadFile(client, file.source, "for-instance-" + RandomHex(8), {.artifact_type = "other"});
   if (!uploaded && uploaded.error().reason == Reason::kQuotaExceeded) {
     uploaded.error().message += fmt::format(
         "; a file over {} KiB is temporarily stored in the cluster and counts against the disk "
@@ -62,32 +86,34 @@ Result<AgentOperationView> PutAsBlob(ApiClient& client, const Arguments& given,
   const ArtifactView artifact = TRY(std::move(uploaded));
   // The API refuses a wrong mode with the status for "too early".
   const auto is_final = [](const Error& error) { return error.reason != Reason::kAgentNotReady; };
-  auto asked = client.Call(endpoints::kPutGuestFile, {Text(given, "instance")},
-                           {artifact.blob_uuid.value_or(""), path, ModeToUpload(given)},
+  auto asked = client.Call(endpoints::kPutGuestFile, {file.instance},
+                           {artifact.blob_uuid.value_or(""), file.target, file.mode},
                            {.caller_waits = is_final});
   const auto deleted = client.Call(endpoints::kDeleteArtifact, {artifact.uuid});
   if (asked && !deleted) return tl::unexpected(deleted.error());
   return asked;
 }
 
-Result<AgentOperationView> AskToPut(ApiClient& client, const Arguments& given,
-                                    const std::string& path) {
+Result<AgentOperationView> AskToPut(ApiClient& client, const FileToPut& file) {
   std::error_code ignored;
-  if (!std::filesystem::is_regular_file(Text(given, "file"), ignored))
-    return PutAsBlob(client, given, path);
-  const auto content = ReadWhole(Text(given, "file"), kMaxInlineBytes);
-  if (!content) return PutAsBlob(client, given, path);
-  auto asked = client.Call(endpoints::kWriteGuestFile, {Text(given, "instance")},
-                           {path, EncodeBase64(*content), ModeToUpload(given)});
-  return NeedsUpgrade(asked) ? PutAsBlob(client, given, path) : std::move(asked);
+  if (!std::filesystem::is_regular_file(file.source, ignored)) return PutAsBlob(client, file);
+  const auto content = ReadWhole(file.source, kMaxInlineBytes);
+  if (!content) return PutAsBlob(client, file);
+  auto asked = client.Call(endpoints::kWriteGuestFile, {file.instance},
+                           {file.target, EncodeBase64(*content), file.mode});
+  return NeedsUpgrade(asked) ? PutAsBlob(client, file) : std::move(asked);
 }
 
 Result<Outcome> UploadToGuest(ApiClient& client, const Arguments& given, Style style) {
   TRY(CheckModeIsOctal(Text(given, "mode")));
-  std::filesystem::path path = Text(given, "destination");
-  if (!path.has_filename() || TRY(IsGuestDirectory(client, given, path)))
-    path /= std::filesystem::path(Text(given, "file")).filename();
-  const CompletedOperation done = TRY(AwaitOperation(client, TRY(AskToPut(client, given, path))));
+  const std::string& source = Text(given, "file");
+  const auto spooled = TRY(SpoolIfPipe(source));
+  std::filesystem::path target = Text(given, "destination");
+  if (!target.has_filename() || TRY(TestInGuest(client, given, "-d", target)))
+    target /= std::filesystem::path(source).filename();
+  const json mode = TRY(ModeToUpload(client, given, target));
+  const FileToPut file{Text(given, "instance"), spooled ? spooled->path() : source, target, mode};
+  const CompletedOperation done = TRY(RunOperation(client, [&] { return AskToPut(client, file); }));
   return Outcome{Render(Nothing(), style, done.answer)};
 }
 
@@ -127,7 +153,8 @@ Result<ByteSource> FetchedBytes(ApiClient& client, const CommandResult& fetched)
 }
 
 Result<Outcome> DownloadFromGuest(ApiClient& client, const Arguments& given, Style style) {
-  const CompletedOperation done = TRY(AwaitOperation(client, TRY(AskToGet(client, given, style))));
+  const CompletedOperation done =
+      TRY(RunOperation(client, [&] { return AskToGet(client, given, style); }));
   std::error_code ignored;
   std::filesystem::path path = Text(given, "destination");
   if (std::filesystem::is_directory(path, ignored))
@@ -145,7 +172,7 @@ Verb AgentUploadVerb() {
       "upload", endpoints::kWriteGuestFile, "Copy a file into an instance through its agent.",
       "upload web1 motd /etc/motd", Nothing(),
       {{"instance", "its name or UUID"},
-       {"file", "local file to read"},
+       {"file", "local file to read, or a pipe such as /dev/stdin"},
        {"destination", "file or directory in the instance"},
        {"--mode", "file mode, as for chmod (default: that of the file)", &PutFileRequest::mode}});
   verb.calls.push_back({endpoints::kPutGuestFile});

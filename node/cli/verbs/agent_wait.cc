@@ -4,18 +4,100 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/json_text.h"
+#include "node/base/reference.h"
+#include "node/cli/output/boot_verdict.h"
+#include "node/cli/output/output.h"
 #include "node/cli/output/progress.h"
 #include "node/types/endpoints/agent.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using enum AgentOperationState;
+
+/// Most operations begin sooner, and need no further requests.
+constexpr auto kQueueCheckPeriod = 2s;
+
+std::string FirstCommandField(const AgentOperationView& operation, const char* field) {
+  return operation.commands.empty() ? "" : TextAt(operation.commands.front(), field);
+}
+
+/// "execute tail -f /var/log/syslog"
+std::string Describe(const AgentOperationView& operation) {
+  if (!FirstCommandField(operation, "password_hash").empty()) return "password";
+  const std::string what =
+      FirstCommandField(operation, "commandline") + FirstCommandField(operation, "path");
+  return fmt::format("{} {:.60}", FirstCommandField(operation, "command"),
+                     what.substr(0, what.find('\n')));
+}
+
+/// Finds out why an operation is still queued.
+class QueueCheck {
+ public:
+  QueueCheck(ApiClient& client, const Progress& progress) : client_(client), progress_(progress) {}
+
+  /// Fails if the guest cannot begin `operation`. A node that does not answer is no reason.
+  Result<void> Run(const AgentOperationView& operation, Elapsed waited) {
+    if (operation.state != kQueued || waited - checked_ < kQueueCheckPeriod) return {};
+    checked_ = waited;
+    const auto instance = client_.Call(endpoints::kGetInstance, {operation.instance_uuid});
+    const auto queue = client_.Call(endpoints::kListAgentOperations, {operation.instance_uuid});
+    if (!instance || !queue || queue->empty()) return {};
+    TRY(CheckCanBegin(*instance));
+    if (queue->front().uuid != operation.uuid) NameOperationAhead(*instance, queue->front());
+    return {};
+  }
+
+ private:
+  static Result<void> CheckCanBegin(const InstanceView& instance) {
+    std::string why;
+    if (instance.power_state == PowerState::kOff || instance.power_state == PowerState::kPaused)
+      why = fmt::format("it is {}", ToString(instance.power_state));
+    if (instance.login && instance.login->boot == BootState::kPanicked) why = ExplainBoot(instance);
+    if (why.empty()) return {};
+    return Because(Reason::kAgentNotReady,
+                   Fail(Code::kNotReady, "the agent in {} cannot respond: {}", instance.name, why));
+  }
+
+  /// An operation is named if two checks find it ahead, so a queue that moves prints nothing.
+  void NameOperationAhead(const InstanceView& instance, const AgentOperationView& ahead) {
+    checks_ = std::exchange(ahead_, ahead.uuid) == ahead.uuid ? checks_ + 1 : 1;
+    if (checks_ != 2) return;
+    progress_.Clear();
+    fmt::print(stderr, "sf: waiting for '{}'; to cancel that: sf instance cancel {} {}\n",
+               Printable(Describe(ahead)),
+               Printable(ReferenceTo(instance.name_space, instance.name)), Printable(ahead.uuid));
+  }
+
+  ApiClient& client_;
+  const Progress& progress_;
+  Elapsed checked_{};
+  std::string ahead_;
+  int checks_ = 0;
+};
+
+std::string FateOfBegun(const AgentOperationView& operation) {
+  const std::string command = FirstCommandField(operation, "command");
+  if (!FirstCommandField(operation, "password_hash").empty())
+    return "it had begun, so the old password may no longer work";
+  if (command == "execute") return "it had begun, and the command goes on in the guest";
+  if (command == "run") return "it had begun, and the command is killed";
+  return "it had begun, and the transfer is abandoned";
+}
+
+}  // namespace
 
 Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView operation,
                                           std::chrono::seconds least_patience) {
   const auto patience = std::max(client.patience(), least_patience);
-  using enum AgentOperationState;
   CompletedOperation completed;
   Elapsed answered{};
   Progress progress;
+  QueueCheck queue(client, progress);
   const auto is_complete = [&](Elapsed waited) -> Result<bool> {
     const std::string state(ToString(operation.state));
     if (operation.state == kComplete) return true;
@@ -29,6 +111,7 @@ Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView 
                   "agent operation {} is still {} after {} s; it continues in the background",
                   operation.uuid, state, patience.count());
     }
+    TRY(queue.Run(operation, waited));
     progress.Show("agent operation", state);
     return false;
   };
@@ -39,10 +122,39 @@ Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView 
   return completed;
 }
 
+Result<CompletedOperation> RunOperation(
+    ApiClient& client, const std::function<Result<AgentOperationView>()>& request) {
+  if (client.patience() == 0s) return AwaitOperation(client, TRY(request()));
+  const HeldInterruption held("cancelling the request to the agent");
+  const AgentOperationView operation = TRY(request());
+  auto done = AwaitOperation(client, operation);
+  if (done) return done;
+  const bool is_interrupted = !HeldInterruption::Check();
+  if (!is_interrupted && done.error().reason != Reason::kAgentNotReady) return done;
+  const auto fate = CancelOperation(client, operation.uuid);
+  if (!fate) {
+    Warn(fmt::format("cannot cancel agent operation {}: {}", operation.uuid, fate.error().message));
+  } else if (is_interrupted) {
+    fmt::print(stderr, "sf: {}\n", Printable(*fate));
+  }
+  return done;
+}
+
 Result<CompletedOperation> ExecuteAndWait(ApiClient& client, const std::string& instance,
                                           const std::string& command) {
-  return AwaitOperation(client,
-                        TRY(client.Call(endpoints::kExecuteInGuest, {instance}, {command})));
+  return RunOperation(
+      client, [&] { return client.Call(endpoints::kExecuteInGuest, {instance}, {command}); });
+}
+
+Result<std::string> CancelOperation(ApiClient& client, const std::string& uuid) {
+  const AgentOperationView before = TRY(client.Call(endpoints::kGetAgentOperation, {uuid}));
+  if (before.state == kComplete || before.state == kError || before.state == kDeleted)
+    return fmt::format("'{}' had already ended", Describe(before));
+  const AgentOperationView deleted = TRY(client.Call(endpoints::kDeleteAgentOperation, {uuid}));
+  // Each change of the state counts, so the version shows if it has begun between the two requests.
+  const bool has_begun = before.state == kExecuting || deleted.version > before.version + 1;
+  return fmt::format("cancelled '{}'; {}", Describe(before),
+                     has_begun ? FateOfBegun(before) : "it had not begun");
 }
 
 }  // namespace sf::cli

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 #include "node/cli/client.h"
@@ -14,13 +15,22 @@ struct CompletedOperation {
   std::string answer;
 };
 
-/// Fails unless the operation becomes complete. The node limits its time (AGENT_DEADLINE), so
-/// patience counts only while no node answers.
+/// Fails unless the operation becomes complete, and at once if its guest cannot begin it. The node
+/// limits its time (AGENT_DEADLINE), so patience counts only while no node answers. The operation
+/// stays, whatever ends the wait.
 Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView operation,
                                           std::chrono::seconds least_patience = {});
 
-/// Has the agent execute `command`, and waits for it.
+/// Has `request` make an operation, and waits for it. Cancels it after a signal, or if its guest
+/// cannot begin it: it would block later operations, or run unseen.
+Result<CompletedOperation> RunOperation(ApiClient& client,
+                                        const std::function<Result<AgentOperationView>()>& request);
+
+/// Does the same for an operation that executes `command`.
 Result<CompletedOperation> ExecuteAndWait(ApiClient& client, const std::string& instance,
                                           const std::string& command);
+
+/// Deletes an operation, unless it has ended. Returns a sentence about how far it had come.
+Result<std::string> CancelOperation(ApiClient& client, const std::string& uuid);
 
 }  // namespace sf::cli

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/instances/agent_operations.h"
 
+#include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "node/base/number.h"
@@ -59,7 +61,12 @@ Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
 Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
                                        std::vector<std::string>& warnings) {
   constexpr int kLikelyOctal = 999;
-  auto mode = ReadFileMode(given, warnings);
+  // Nobody wants these as decimal numbers: 400 would be rw--w----.
+  constexpr std::array kUsualOctal = {"400", "440", "444", "500"};
+  const bool is_octal =
+      std::ranges::any_of(kUsualOctal, [&](const char* one) { return given == one; });
+  auto mode =
+      ReadFileMode(is_octal ? nlohmann::json("0" + given.get<std::string>()) : given, warnings);
   if (!mode) return InField("mode", Fail(Code::kInvalid, "{}", mode.error().message));
   if (!given.is_number() || given <= kPermissionBits || given > kLikelyOctal) return mode;
   return WrongField("mode", R"({0} is a decimal number; for an octal one, write "0{0}")",
@@ -92,10 +99,10 @@ Result<void> CheckAgentIsReady(const Instance& instance) {
   if (instance.state == InstanceState::kCreated && instance.agent.ready() && !is_just_paused)
     return {};
   const std::string state = is_just_paused ? "not ready (instance paused)" : instance.agent.state;
-  const char* const why =
-      instance.spec.has_agent
-          ? ""
-          : "; its config drive does not install an agent, so its image must include one";
+  const char* why = "";
+  if (!instance.spec.has_agent)
+    why = "; its config drive does not install an agent, so its image must include one";
+  if (instance.login.boot == BootState::kPanicked) why = "; its console shows a kernel panic";
   return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
                                               instance.uuid, state, why));
 }

@@ -147,6 +147,28 @@ class Inline(SfCommands, TestCase):
             os.kill(int(done.stdout), signal.SIGKILL)
             self.assertEqual((0, True), (done.returncode, "still has the output open" in done.stderr))
 
+    def test_symbols_change_the_mode_of_the_target_or_else_of_the_source(self) -> None:
+        source, target = self.files / "source", self.files / "target"
+        source.touch()
+        source.chmod(0o644)
+        self.addCleanup(os.umask, os.umask(0o022))
+        for expected in (0o755, 0o751):
+            self.sf("instance", "upload", self.box, source, target, "--mode", "+x")
+            self.assertEqual(expected, target.stat().st_mode & 0o777)
+            target.chmod(0o640)
+
+    def test_usual_octal_modes_need_no_zero_in_a_write(self) -> None:
+        path = self.files / "file"
+        for digits, mode in (("400", 0o400), ("440", 0o440), ("444", 0o444), ("500", 0o500), ("420", 420)):
+            answer = self.client.request("POST", f"/instances/{self.box}/agent/write?wait=100",
+                                         {"path": str(path), "content": "", "mode": digits})
+            self.assertEqual((mode, digits == "420"), (path.stat().st_mode & 0o777, "Warning" in answer.headers))
+
+    def test_sf_uploads_a_pipe(self) -> None:
+        for text in ("x\n", "x" * (LIMIT + 1)):
+            self.sf("instance", "upload", self.box, "/dev/stdin", self.files / "piped", stdin=text)
+            self.assertEqual(text, (self.files / "piped").read_text())
+
     def test_sf_refuses_a_wrong_mode_at_once(self) -> None:
         path = self.files / "file"
         for size, mode, status in ((1, "888", USAGE), (1, "bad", REFUSED), (LIMIT + 1, "bad", NOT_READY)):
