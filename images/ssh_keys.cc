@@ -2,6 +2,7 @@
 #include "images/ssh_keys.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
@@ -62,6 +63,28 @@ std::string_view SshKeyData(std::string_view line) {
   if (IsKeyOf(first, second)) return second;
   const std::string_view third = TakeWord(line);  // after options
   return IsKeyOf(second, third) ? third : std::string_view();
+}
+
+std::vector<NamedSshKey> FindSshKeys(std::string_view text) {
+  constexpr std::size_t kShownCharacters = 12;
+  std::vector<NamedSshKey> keys;
+  std::istringstream lines{std::string(text)};
+  for (std::string line; std::getline(lines, line);) {
+    bool is_comment = false;
+    for (std::string_view rest = line; !Trimmed(rest).empty();) {
+      const std::string_view word = TakeWord(rest);
+      std::string_view behind = rest;
+      if (const std::string_view data = TakeWord(behind); IsKeyOf(word, data)) {
+        const auto end = data.substr(data.size() - std::min(data.size(), kShownCharacters));
+        keys.push_back({std::string(data), fmt::format("{} ...{}", word, end)});
+        rest = behind;
+        is_comment = true;
+      } else if (is_comment) {
+        keys.back().name.append(" ").append(word);
+      }
+    }
+  }
+  return keys;
 }
 
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {

@@ -18,4 +18,12 @@ Result<std::vector<std::string>> ReadSshKeys(std::string_view text);
 /// identifies the key, whatever its options and its comment are.
 std::string_view SshKeyData(std::string_view line);
 
+struct NamedSshKey {
+  std::string data;  ///< as from SshKeyData()
+  std::string name;  ///< its type, the end of its data, and its comment
+};
+
+/// Returns all keys in `text`, also several in one line.
+std::vector<NamedSshKey> FindSshKeys(std::string_view text);
+
 }  // namespace sf::images

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 #include <set>
 #include <sstream>
 #include <string_view>
@@ -22,9 +23,9 @@
 namespace sf::control {
 namespace {
 
-/// Its arguments are the base64 of the keys, which sed takes literally. cloud-init also gives a key
-/// to root, so it looks at all accounts. sed replaces a file in one step, and keeps its owner. A
-/// file that cannot be changed must not protect the files after it.
+/// Each argument is the base64 of a key, which sed takes literally, a blank, and its name.
+/// cloud-init also gives a key to root, so it looks at all accounts. sed replaces a file in one
+/// step, and keeps its owner. A file that cannot be changed must not protect the files after it.
 constexpr std::string_view kRemoveFromGuest = R"sh(set -e
 homes=$(cut -d: -f6 /etc/passwd)
 printf '%s\n' "$homes" | sort -u | (
@@ -32,9 +33,11 @@ printf '%s\n' "$homes" | sort -u | (
   while IFS= read -r home; do
     for file in "$home/.ssh/authorized_keys" "$home/.ssh/authorized_keys2"; do
       for key; do
-        test -f "$file" && grep -qF "$key" "$file" || continue
-        if sed -i "\\|$key|d" "$(readlink -f "$file")"; then
+        word="[[:space:]]${key%% *}"
+        test -f "$file" && grep -q -e "$word[[:space:]]" -e "$word\$" "$file" || continue
+        if sed -i -e "\\|$word[[:space:]]|d" -e "\\|$word\$|d" "$(readlink -f "$file")"; then
           printf '%s\n' "$file"
+          printf 'removed %s\n' "${key#* }" >&2
         else
           printf 'cannot change %s\n' "$file" >&2
           status=1
@@ -45,17 +48,38 @@ printf '%s\n' "$homes" | sort -u | (
   exit $status
 ))sh";
 
+/// All keys of a type begin alike, so `data` must not match only the beginning of a key.
+bool HasWholeKey(std::string_view text, std::string_view data) {
+  for (std::size_t at = 0; (at = text.find(data, at)) != std::string_view::npos; ++at) {
+    const std::string_view next = text.substr(at + data.size(), 1);
+    if (next.empty() || (std::isalnum(static_cast<unsigned char>(next[0])) == 0 &&
+                         next.find_first_of("+/=") == std::string_view::npos))
+      return true;
+  }
+  return false;
+}
+
 /// Holds the keys that are to be removed.
 class KeySet {
  public:
-  explicit KeySet(const std::vector<std::string>& lines) {
-    for (const std::string& line : lines) keys_.emplace_back(images::SshKeyData(line));
+  /// The comments in `settings` name the keys, if it has them.
+  KeySet(const std::vector<std::string>& lines, const std::string& settings)
+      : keys_(images::FindSshKeys(fmt::to_string(fmt::join(lines, "\n")))) {
+    for (const images::NamedSshKey& known : images::FindSshKeys(ToPlainText(settings))) {
+      const auto key = std::ranges::find(keys_, known.data, &images::NamedSshKey::data);
+      if (key != keys_.end()) key->name = known.name;
+    }
   }
 
-  bool IsIn(std::string_view text) const {
-    return std::ranges::any_of(keys_,
-                               [text](const auto& key) { return text.find(key) != text.npos; });
+  std::vector<std::string> NamesIn(std::string_view text) const {
+    std::vector<std::string> names;
+    for (const auto& key : keys_) {
+      if (HasWholeKey(text, key.data)) names.push_back(key.name);
+    }
+    return names;
   }
+
+  bool IsIn(std::string_view text) const { return !NamesIn(text).empty(); }
 
   /// `user_data` is base64.
   bool IsInUserData(const std::string& user_data) const {
@@ -76,12 +100,12 @@ class KeySet {
 
   std::string GuestCommand() const {
     std::string command = "set --";
-    for (const std::string& key : keys_) command += ' ' + ShellQuoted(key);
+    for (const auto& [data, name] : keys_) command += ' ' + ShellQuoted(data + ' ' + name);
     return fmt::format("{}\n{}", command, kRemoveFromGuest);
   }
 
  private:
-  std::vector<std::string> keys_;
+  std::vector<images::NamedSshKey> keys_;
 };
 
 /// A warning is a header of the response, and must stay short.
@@ -113,6 +137,12 @@ void WarnOfOwnSettings(const Request& request, const Instance& instance, const K
   if (keys.IsInUserData(spec.user_data.value_or("")))
     request.warnings.emplace_back("the key remains in the user data, so a rebuild brings it back");
   if (!keys.IsIn(spec.ssh_key.value_or(""))) return;
+  if (!instance.member.group.empty()) {
+    request.warnings.push_back(
+        fmt::format("{} now differs from its group, so the next change of the group replaces it "
+                    "with fresh disks",
+                    spec.name));
+  }
   if (instance.metadata.contains(kLabOwner)) {
     request.warnings.push_back(fmt::format(
         "also remove the key from the lab file {:.100}, or sf apply will try to rebuild {} with it",
@@ -157,13 +187,13 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
                                      const std::string& ssh_key) {
   const auto lines = images::ReadSshKeys(ssh_key);
   if (!lines) return InField("ssh_key", tl::unexpected(lines.error()));
-  const KeySet keys(*lines);
   const Instance instance = TRY(context.store.instances.Find(id));
   if (IsEnding(instance.state))
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
 
   const std::string given = instance.spec.ssh_key.value_or("");
-  KeyRemovalView removal{.was_in_settings = keys.IsIn(given)};
+  const KeySet keys(*lines, given);
+  KeyRemovalView removal{.was_in_settings = keys.IsIn(given), .removed_keys = keys.NamesIn(given)};
   if (removal.was_in_settings) {
     TRY(store::RecordRemainingSshKeys(context.store.database, context.store.events, instance,
                                       keys.RemoveFrom(given)));

@@ -10,6 +10,8 @@ from support.cluster import BOOT, slow
 from support.run_case import RunTest
 from support.sf_program import USAGE
 
+TYPE_ONLY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5"  # Every key of the type begins like this.
+
 
 class RemoveKey(RunTest):
     def setUp(self) -> None:
@@ -54,10 +56,26 @@ class RemoveKey(RunTest):
         self.fails(USAGE, "instance", "remove-key", "other", str(self.here / "absent.pub"))
         self.assertEqual(SSH_KEY, self.client.show("other")["ssh_key"])
 
+    def test_only_whole_keys_match_and_a_line_may_have_several(self) -> None:
+        self.create("box", ssh_key=f"{SSH_KEY} bob\n{self.key}")
+        self.assertEqual(2, self.typed("instance", "show", "box")[1].count("SSH key:"))
+        self.assertIn("is not in the settings", self.run_sf("instance", "remove-key", "box", TYPE_ONLY).stderr)
+        line = self.sf("--simple", "instance", "show", "box").partition("ssh_key:")[2].splitlines()[0]
+        removed = self.client.call("POST", "/instances/box/remove-key", {"ssh_key": line})["removed_keys"]
+        self.assertEqual(["bob", "ann"], [name.split()[-1] for name in removed])
+        self.assertIsNone(self.client.show("box")["ssh_key"])
+
+    def test_a_member_that_now_differs_from_its_group_is_a_warning(self) -> None:
+        self.sf("group", "create", "herd", self.empty, "--keep", "1", "--memory", "128", "-I", self.key, "-s", "")
+        self.addCleanup(self.sf, "group", "delete", "herd")
+        self.assertIn("replaces it with fresh disks", self.run_sf("instance", "remove-key", "herd-1", self.key).stderr)
+
     @slow
     def test_the_key_logs_in_to_no_account_and_a_rebuild_does_not_bring_it_back(self) -> None:
         self.create("box", self.tiny, memory=128, side_channels=["sf-agent"], ssh_key=f"{SSH_KEY}\n{self.key}",
                     network=[{"network_uuid": "default"}])
+        # The guest still boots.
+        self.warns("box does not have this key", "instance", "remove-key", "box", TYPE_ONLY)
         self.assertEqual(0, self.log_in().returncode)
         other = "/run/a b/.ssh/authorized_keys"
         self.sf("instance", "execute", "box", f"""echo 'other:x:7:8::/run/a b:/bin/sh' >>/etc/passwd
@@ -66,12 +84,14 @@ class RemoveKey(RunTest):
 
         done = self.run_sf("instance", "remove-key", "box", str(self.file))
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stdout, r"\ARemoved from the settings\n(Removed from /.*/authorized_keys\n){2}\Z")
+        self.assertRegex(done.stdout, r"\ARemoved from the settings\n(Removed from /.*/authorized_keys\n){2}"
+                                      r"Removed key: ssh-ed25519 \.\.\.\S{12} ann\n\Z")
         self.assertEqual(f"7:8 600\n{SSH_KEY}\n",
                          self.sf("instance", "execute", "box", f"stat -c '%u:%g %a' '{other}'; cat '{other}'"))
         self.assertIn("Permission denied", self.log_in().stderr)
         again = self.run_sf("--json", "instance", "remove-key", "box", self.key)
-        self.assertEqual((0, {"was_in_settings": False, "files": []}), (again.returncode, json.loads(again.stdout)))
+        self.assertEqual((0, {"was_in_settings": False, "files": [], "keys": []}),
+                         (again.returncode, json.loads(again.stdout)))
         self.assertIn("box does not have this key", again.stderr)
 
         self.sf("instance", "rebuild", "box")
