@@ -258,6 +258,8 @@ Error UsageError(const CLI::App& app, const std::vector<std::string>& words,
   // CLI11 reports a missing verb before an unknown word.
   const std::vector<std::string> unknown = app.remaining(true);
   std::string cause = error.what();
+  if (const std::size_t end = cause.find(": At Most 1 required"); end != std::string::npos)
+    cause = cause.substr(0, end) + " can be given only once";
   if (!unknown.empty()) {
     cause = fmt::format("{} '{}'{}", KindOfUnknown(app, unknown.front()), unknown.front(),
                         DidYouMean(words, unknown.front()));
@@ -297,6 +299,11 @@ void Parse(Parser& parser, std::span<char*> arguments) {
     return;
   }
   line.command = SplitOffCommand(words);
+  if (const auto topic = CheckHelpTopic(words); !topic) {
+    line.error = topic.error();
+    return;
+  }
+  line.warning = WarningAboutCommand(words);
   words = ToTableWords(words);
   try {
     app.parse(std::vector(words.rbegin(), words.rend()));  // CLI11 expects the reverse order.

@@ -15,6 +15,7 @@ namespace sf::cli {
 struct CommandLine {
   std::string help;  ///< The user has asked for this text, or has given no argument.
   std::optional<Error> error;
+  std::string warning;
 
   std::string name;  ///< of the noun or the command, like "instance" or "login"
   Flags flags;

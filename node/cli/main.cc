@@ -209,7 +209,10 @@ int Dispatch(const CommandLine& line) {
     return 0;
   }
   const auto done = RunGuarded(line);
-  if (!done) return Report(InTermsOfFlags(*line.verb, line.arguments, done.error()), line.verb);
+  if (!done) {
+    const Error error = InTermsOfFlags(*line.verb, line.arguments, done.error());
+    return Report(SuggestingLocalImage(error), line.verb);
+  }
   // A full disk is an error. A reader that has closed the pipe is not.
   if (std::fflush(stdout) != 0 && print_error == 0) print_error = errno;
   if (print_error != 0 && print_error != EPIPE) {
@@ -229,7 +232,9 @@ int Main(int argc, char** argv) {
     std::fputs(line.help.c_str(), line.error ? stderr : stdout);
     return line.error ? kExitUsage : 0;
   }
-  return line.error ? Report(*line.error, line.verb) : Dispatch(line);
+  if (line.error) return Report(*line.error, line.verb);
+  if (!line.warning.empty()) Warn(line.warning);
+  return Dispatch(line);
 }
 
 }  // namespace

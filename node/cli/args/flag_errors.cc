@@ -2,6 +2,7 @@
 #include "node/cli/args/flag_errors.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,6 +48,17 @@ Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error) {
   const auto flag = FlagFor(verb, error.field);
   if (flag && (given.contains(*flag) || predicate.starts_with(" is missing")))
     error.message = "--" + *flag + WithSecondFlag(verb, predicate);
+  return error;
+}
+
+Error SuggestingLocalImage(Error error) {
+  constexpr std::string_view kBefore = "image '";
+  const std::size_t begin = error.message.find(kBefore);
+  const std::size_t end = error.message.find("' not found", begin);
+  if (end == std::string::npos) return error;
+  const std::string name = error.message.substr(0, end).substr(begin + kBefore.size());
+  if (std::error_code ignored; std::filesystem::is_regular_file(name, ignored))
+    error.message = fmt::format("image '{0}' not found; for the local file, write ./{0}", name);
   return error;
 }
 

@@ -10,4 +10,7 @@ namespace sf::cli {
 /// combined with --bridge". If the user gave the value in another way, the field keeps its name.
 Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error);
 
+/// If `error` is about an unknown image that has the name of a file here, says how to use the file.
+Error SuggestingLocalImage(Error error);
+
 }  // namespace sf::cli

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/args/typed_words.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
+#include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/verb.h"
@@ -18,6 +20,10 @@ using Words = std::vector<std::string>;
 
 constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
     {"ls", "list"}, {"rm", "delete"}, {"start", "poweron"}};
+
+/// These commands are not in the table of verbs.
+constexpr std::string_view kOwnCommands[] = {"login", "logout",  "use",
+                                             "help",  "version", "completion"};
 
 bool IsOneOf(const auto& list, std::string_view word) {
   return std::ranges::find(list, word) != std::end(list);
@@ -71,25 +77,42 @@ std::vector<std::size_t> PlacesIn(const Words& words) {
   return places;
 }
 
-/// Joins `words` from `begin` to one command. Flags of sf among them are put before it.
-Words WithOneCommand(const Words& words, std::size_t begin) {
-  Words result(words.begin(), words.begin() + static_cast<std::ptrdiff_t>(begin));
-  std::string command;
+std::string Joined(const Words& words) { return fmt::to_string(fmt::join(words, " ")); }
+
+/// The words behind `instance execute NAME`.
+struct GuestCommand {
+  Words command;
+  Words flags;  ///< of sf
+  Words taken;  ///< what sf has taken from behind the command's first word
+};
+
+GuestCommand ReadGuestCommand(const Words& words, std::size_t begin) {
+  GuestCommand read;
+  const auto take = [&read](const std::string& word) {
+    if (word != "--") read.flags.push_back(word);
+    if (!read.command.empty()) read.taken.push_back(word);
+  };
   bool all = false;
   for (std::size_t i = begin; i < words.size(); ++i) {
-    if (!all && words[i] == "--") {
-      all = true;
-    } else if (!all && IsOneOf(kSwitches, words[i])) {
-      result.push_back(words[i]);
+    if (!all && (words[i] == "--" || IsOneOf(kSwitches, words[i]))) {
+      all = words[i] == "--";
+      take(words[i]);
     } else if (!all && IsOneOf(kValueFlags, words[i]) && i + 1 < words.size()) {
-      result.push_back(words[i]);
-      result.push_back(words[++i]);
+      take(words[i]);
+      take(words[++i]);
     } else {
-      command += (command.empty() ? "" : " ") + words[i];
+      read.command.push_back(words[i]);
     }
   }
-  if (!command.empty()) result.insert(result.end(), {"--", command});
-  return result;
+  return read;
+}
+
+/// Returns the position behind `instance execute NAME`, if a command follows.
+std::optional<std::size_t> BeginOfGuestCommand(const Words& words) {
+  const std::vector<std::size_t> places = PlacesIn(words);
+  if (places.size() < 4 || words[places[0]] != "instance" || words[places[1]] != "execute")
+    return std::nullopt;
+  return places[2] + 1;
 }
 
 /// The candidate that differs from `word` only by typing errors, or that other tools call
@@ -180,8 +203,49 @@ std::vector<std::string> ToTableWords(const Words& words) {
   if (places.size() < 2 || FindNoun(result[places[0]]) == nullptr) return result;
   std::string& verb = result[places[1]];
   verb = VerbMeantBy(verb);
-  if (result[places[0]] != "instance" || verb != "execute" || places.size() < 4) return result;
-  return WithOneCommand(result, places[2] + 1);
+  const auto begin = BeginOfGuestCommand(result);
+  if (!begin) return result;
+  const GuestCommand read = ReadGuestCommand(result, *begin);
+  result.resize(*begin);
+  result.insert(result.end(), read.flags.begin(), read.flags.end());
+  if (const std::string command = Joined(read.command); !command.empty())
+    result.insert(result.end(), {"--", command});
+  return result;
+}
+
+std::string WarningAboutCommand(const Words& words) {
+  const auto begin = BeginOfGuestCommand(words);
+  if (!begin) return "";
+  const GuestCommand read = ReadGuestCommand(words, *begin);
+  const bool is_quoted = read.command.size() == 1 && read.command[0].find(' ') != std::string::npos;
+  if (read.taken.empty() || is_quoted) return "";
+  Words typed(std::find(words.begin() + static_cast<std::ptrdiff_t>(*begin), words.end(),
+                        read.command.front()),
+              words.end());
+  // Warnings end up in logs.
+  if (const auto key = std::ranges::find(typed, "--key"); typed.end() - key > 1) key[1] = "KEY";
+  return fmt::format(
+      "'{}' went to sf, and not to the guest; to pass it on, quote the command: sf instance "
+      "execute {} {}",
+      read.taken.front(), words[*begin - 1], ShellQuoted(Joined(typed)));
+}
+
+Result<void> CheckHelpTopic(const Words& words) {
+  const std::vector<std::size_t> places = PlacesIn(words);
+  const auto help = std::ranges::find(places, "help", [&](std::size_t i) { return words[i]; });
+  if (places.size() < 2 || help - places.begin() > 1) return {};
+  Words topic = words;
+  topic.erase(topic.begin() + static_cast<std::ptrdiff_t>(*help));
+  const std::vector<std::size_t> at = PlacesIn(topic);
+  const std::string& first = topic[at[0]];
+  const Noun* const noun = FindNoun(first);
+  const bool is_known =
+      noun == nullptr ? FindCommand(first) != nullptr || IsOneOf(kOwnCommands, first)
+                      : at.size() < 2 || FindVerb(*noun, VerbMeantBy(topic[at[1]])) != nullptr;
+  if (is_known) return {};
+  const std::string& unknown = noun == nullptr ? first : topic[at[1]];
+  return Fail(Code::kInvalid, "unknown topic '{}'{} (see sf help{})", unknown,
+              DidYouMean(topic, unknown), noun == nullptr ? "" : " " + first);
 }
 
 std::string DidYouMean(const Words& words, const std::string& unknown) {
@@ -202,7 +266,7 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);
   } else if (noun == nullptr && FindCommand(first) == nullptr) {
     meant = InOtherOrder(first, second);
-    Words nouns = {"login", "logout", "use", "help", "version", "completion"};
+    Words nouns(std::begin(kOwnCommands), std::end(kOwnCommands));
     for (const Noun& each : Nouns()) nouns.emplace_back(each.name);
     for (const Verb& each : Commands()) nouns.emplace_back(each.name);
     if (meant.empty()) meant = NearestOf(nouns, first);

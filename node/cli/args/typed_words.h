@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/result.h"
+
 // Converts the words that people type to those in the table of nouns and verbs.
 namespace sf::cli {
 
@@ -24,6 +26,12 @@ std::vector<std::string> SplitOffCommand(std::vector<std::string>& words);
 /// the words after `instance execute NAME` to one command, except for flags of sf.
 /// All words after a "--" belong to the command.
 std::vector<std::string> ToTableWords(const std::vector<std::string>& words);
+
+/// Returns a warning if ToTableWords() takes words out of an unquoted command; otherwise nothing.
+std::string WarningAboutCommand(const std::vector<std::string>& words);
+
+/// Returns kInvalid if `words` ask for `help` with a command that does not exist.
+Result<void> CheckHelpTopic(const std::vector<std::string>& words);
 
 /// The end of an error message about `unknown`, a word that is not in the table: a suggestion, or
 /// nothing.

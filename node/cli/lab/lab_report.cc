@@ -11,6 +11,7 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/cli/client.h"
+#include "node/cli/verbs/rebuild.h"
 #include "node/types/group.h"
 #include "node/types/instance_view.h"
 #include "node/types/interface.h"
@@ -192,6 +193,32 @@ bool EndsMember(const LabStep& group, const InstanceView& member) {
 /// Indexes the instances by their own UUID, or by that of their group.
 using InstanceIndex = std::multimap<std::string, const InstanceView*>;
 
+/// Says how the sizes and the SSH keys of an instance can change without fresh disks.
+void AddWaysToKeepData(const LabStep& step, std::vector<std::string>& lines) {
+  std::string sizes;
+  bool changes_keys = false;
+  for (const Difference& difference : step.change.differences) {
+    if (difference.in_place) continue;
+    if (difference.field == "cpus") {
+      sizes += " --cpus " + ShowAny(difference.to);
+    } else if (difference.field == "memory") {
+      sizes += " --memory " + ShortMemory(difference.to);
+    } else if (difference.field == "ssh_key") {
+      changes_keys = true;
+    } else {
+      return;
+    }
+  }
+  if (changes_keys) {
+    lines.push_back(
+        fmt::format("to keep the data: add a key with sf instance add-key {0} FILE instead, or "
+                    "first remove one with sf instance remove-key {0} FILE",
+                    step.name));
+  }
+  if (!sizes.empty())
+    lines.push_back(fmt::format("to keep the data: {}{}", WayToKeepData(step.name), sizes));
+}
+
 void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& entry) {
   const auto [first, last] = index.equal_range(step.step.uuid.value_or(""));
   for (auto found = first; found != last; ++found) {
@@ -200,6 +227,7 @@ void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& en
     AddDisksOf(instance, entry.details);
     entry.losers.push_back(instance.uuid);
   }
+  if (step.step.kind == ObjectKind::kInstance) AddWaysToKeepData(step, entry.details);
   if (step.change.keeps_old_disks == false)
     entry.details.emplace_back("the old disks cannot be kept until the new instance has started");
 }

@@ -9,6 +9,7 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/terminal_views.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/networks.h"
 #include "node/types/network.h"
 
@@ -158,6 +159,38 @@ std::vector<Parameter> NetworkParameters() {
       NamespaceFlag()};
 }
 
+/// Returns `typed`, unless it is the name or the UUID of an instance.
+Result<std::string> AddressToPing(ApiClient& client, const std::string& network,
+                                  const std::string& typed) {
+  if (typed.find_first_not_of("0123456789.") == std::string::npos ||
+      typed.find(':') != std::string::npos)
+    return typed;
+  const auto instance = client.Call(endpoints::kGetInstance, {typed});
+  if (!instance && instance.error().code == Code::kNotFound) return typed;
+  if (!instance) return tl::unexpected(instance.error());
+  const std::string uuid = TRY(client.Call(endpoints::kGetNetwork, {network})).uuid;
+  for (const InterfaceView& nic : instance->interfaces) {
+    if (nic.network_uuid == uuid && nic.ipv4) return *nic.ipv4;
+  }
+  return Fail(Code::kConflict, "instance {} has no address in network {}", typed, network);
+}
+
+Result<Outcome> Ping(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& network = Text(given, "network");
+  const std::string address = TRY(AddressToPing(client, network, Text(given, "address")));
+  const std::string answer = TRY(client.CallForText(endpoints::kPing, {network, address}, nullptr));
+  return Outcome{Render(Lines(), style, answer)};
+}
+
+Verb PingVerb() {
+  Verb verb =
+      MakeVerb("ping", endpoints::kPing,
+               "Ping an instance or an address from the network's router.", "ping front web1",
+               Lines(), {kNetwork, {"address", "an address in its subnet, or an instance"}});
+  verb.run = &Ping;
+  return verb;
+}
+
 Verb ReachVerb() {
   return MakeVerb(
       "reach", endpoints::kSetNetworkReach,
@@ -202,10 +235,10 @@ Noun NetworkNoun() {
        MakeVerb("addresses", endpoints::kListAddresses,
                 "List the addresses in a network, with the floating addresses that forward to it.",
                 "addresses front",
-                Table({{"ADDRESS", &AddressView::address},
-                       {"TYPE", &AddressView::type},
-                       {"USER", &AddressView::user},
-                       {"COMMENT", &AddressView::comment}}),
+                OnTerminal(&AddressesOnTerminal, Table({{"ADDRESS", &AddressView::address},
+                                                        {"TYPE", &AddressView::type},
+                                                        {"USER", &AddressView::user},
+                                                        {"COMMENT", &AddressView::comment}})),
                 {kNetwork}),
        MakeVerb("add-routed", endpoints::kAddRoutedAddress,
                 "Route a floating address to a network, without NAT.", "add-routed front", Lines(),
@@ -213,10 +246,7 @@ Noun NetworkNoun() {
        MakeVerb("delete-routed", endpoints::kDeleteRoutedAddress, "Release a routed address.",
                 "delete-routed front 192.168.20.14", Nothing(),
                 {kNetwork, {"address", "the routed address"}}),
-       MakeVerb("ping", endpoints::kPing, "Ping an address from the network's router.",
-                "ping front 10.0.0.20", Lines(),
-                {kNetwork, {"address", "an address in its subnet"}}),
-       EventsVerb("network", endpoints::kListNetworkEvents, "events front"),
+       PingVerb(), EventsVerb("network", endpoints::kListNetworkEvents, "events front"),
        SetMetadataVerb("network", endpoints::kNetworkMetadata, "set-metadata front owner ops"),
        DeleteMetadataVerb("network", endpoints::kNetworkMetadata, "delete-metadata front owner")}};
   std::ranges::find(noun.verbs, "create", &Verb::name)->follow = &CheckIsObeyed;

@@ -87,5 +87,27 @@ TEST_CASE("UsageOf: shows the parameters of a verb") {
   CHECK(UsageOf({"instance", "nothing"}).empty());
 }
 
+TEST_CASE("WarningAboutCommand: shows the quoting if sf takes a word out of a command") {
+  const auto warning = [](Words words) {
+    words.insert(words.begin(), {"instance", "execute", "box"});
+    return WarningAboutCommand(words);
+  };
+  CHECK_THAT(warning({"false", "--json"}), Catch::Contains("execute box 'false --json'"));
+  CHECK_THAT(warning({"echo", "one", "--", "two"}), Catch::Contains("'echo one -- two'"));
+  CHECK_THAT(warning({"id", "--key", "secret"}), !Catch::Contains("secret"));
+  CHECK(warning({"--json", "--", "false", "--json"}).empty());
+  CHECK(warning({"uname -a", "--json"}).empty());
+}
+
+TEST_CASE("CheckHelpTopic: refuses only what does not exist") {
+  for (const Words& words :
+       {Words{"help"}, Words{"help", "login"}, Words{"help", "instance", "ls"},
+        Words{"instance", "help"}, Words{"ssh", "help"}, Words{"help", "run", "x"}})
+    CHECK(CheckHelpTopic(words));
+  CHECK_FALSE(CheckHelpTopic({"help", "firewall"}));
+  CHECK_THAT(CheckHelpTopic({"help", "instance", "shwo"}).error().message,
+             Catch::Contains("did you mean show?"));
+}
+
 }  // namespace
 }  // namespace sf::cli

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What people type every day works, or the answer says what to type instead."""
+
+import contextlib
+import json
+
+from support.case import user_data
+from support.client import SSH_KEY
+from support.run_case import RunTest
+from support.sf_program import NOT_FOUND, REFUSED, USAGE
+from support.ssh_agent import make_key
+
+
+class DailyWords(RunTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.client = self.new_namespace()
+        self.enterContext(contextlib.chdir(self.here))
+
+    def apply(self, *flags: str, **fields: object) -> str:
+        lab = {"name": "lab", "instances": [{"name": "db", "image": self.empty, "memory": 128, **fields}]}
+        done = self.run_sf("apply", "-", *flags, stdin=json.dumps(lab))
+        self.assertEqual(0, done.returncode, done.stderr)
+        return done.stdout + done.stderr
+
+    def test_user_data_that_cloud_init_cannot_read_is_a_warning(self) -> None:
+        self.warns("line 3, column 1: a tab", "instance", "create", "box", self.empty, "--memory", "128",
+                   "-U", user_data("#cloud-config\npackages:\n\t- vim\n"))
+        self.assertIn("literal text './db.yaml'", self.apply("--dry-run", user_data="./db.yaml"))
+
+    def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
+        self.apply(ssh_key=SSH_KEY)
+        self.assertIn("sf instance restore db NAME --memory 256M", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256))
+        second = make_key(self.here / "second")
+        self.assertIn("sf instance add-key db", self.apply("--dry-run", ssh_key=f"{SSH_KEY}\n{second}"))
+        self.assertNotIn("keep the data", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256, uefi=True))
+
+    def test_names_stand_for_addresses_and_uuids(self) -> None:
+        self.sf("instance", "create", "box", self.empty, "--memory", "128")
+        address = self.client.show("box")["interfaces"][0]["ipv4"]
+        self.assertIn(address, self.sf("network", "ping", "default", "box"))
+        shown = self.typed("network", "addresses", "default")[1]
+        self.assertRegex(shown, rf"{address} +instance +instance box")
+        self.assertNotRegex(shown, "[0-9a-f]{8}-")
+
+    def test_cp_takes_an_instance_with_its_namespace_unless_that_is_a_file(self) -> None:
+        place = f"{self.client.namespace}/absent:passwd"
+        self.assertIn("absent not found", self.fails(NOT_FOUND, "cp", place, "."))
+        (self.here / place).parent.mkdir()
+        self.assertIn("instance other not found", self.fails(NOT_FOUND, "cp", "other:passwd", place))
+        (self.here / place).touch()
+        self.assertIn("must be an instance", self.fails(USAGE, "cp", place, "."))
+
+    def test_mistakes_are_explained(self) -> None:
+        (self.here / "disk.qcow2").touch()
+        for status, words, expected in (
+                (REFUSED, "instance create x 1 128 -d disk.qcow2", "write ./disk.qcow2"),
+                (USAGE, "help firewall", "unknown topic 'firewall'"),
+                (USAGE, "instance list --tag a --tag b", "--tag can be given only once"),
+                (REFUSED, "namespace clean", "all groups, instances, networks, images and snapshots")):
+            self.assertIn(expected, self.fails(status, *words.split()))
+        done = self.run_sf("instance", "execute", "box", "echo", "one", "--", "two")
+        self.assertIn("execute box 'echo one -- two'", done.stderr)
