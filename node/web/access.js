@@ -11,6 +11,12 @@ import { session } from "./session.js";
 
 const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
 
+// The node gives these verdicts on a boot.
+const VERDICTS = {
+  silent: ["notice", "This boot has printed nothing to the console. Take a screenshot to see why."],
+  panicked: ["problem", "The guest has halted after a kernel panic. Read the console output, then force a reboot."],
+};
+
 export const isBooting = ({ status, login, has_agent: hasAgent }) =>
   status === "starting" || (status === "running" && hasAgent && login?.boot !== "complete");
 
@@ -23,6 +29,7 @@ export function bootOf(instance, fetched, notices) {
   const boot = instance.login?.boot ?? "unknown";
   const isStarting = instance.status === "starting";
   if (instance.status === "running" && boot === "stopping") return h("p", { class: "card", key: "stop" }, "The guest is shutting down.");
+  if (Object.hasOwn(VERDICTS, boot)) return h("p", { class: VERDICTS[boot][0], key: "verdict", role: "status" }, VERDICTS[boot][1]);
   if (!isBooting(instance)) return null;
   const isSlow = isSlowNode(instance.node, notices);
   const present = isStarting ? Number(fetched.length === 0) : 2;

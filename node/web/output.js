@@ -15,7 +15,7 @@ export function consoleOf(live, ref) {
   const follow = h("input", { type: "checkbox", checked: true });
   const read = () => {
     if (!text.isConnected) throw new ApiError(404, "The instance is gone");
-    return get(`${path("instances", ref, "consoledata")}?length=${TAIL}`, "text");
+    return get(`${path("instances", ref, "consoledata")}?length=${TAIL}&mark_boot=true`, "text");
   };
   queueMicrotask(() => live.watch(read, (output) => {
     morph(text, output.replace(TERMINAL, "").replace(/\r+\n/g, "\n").replace(/\r/g, "\n"));

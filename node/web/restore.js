@@ -12,16 +12,23 @@ import { readSize, sizeField } from "./sizes.js";
 
 const MAX_NAME = 63;
 
-function overrideFields(snapshot, { cpus, memory, requested_placement: node } = {}) {
-  return [h("div", { class: "row sizes" },
-    field("CPUs", "cpus", { type: "number", min: 1, max: 1024, value: cpus, placeholder: "same" }),
-    sizeField("Memory", "memory", "M", { value: memory, placeholder: "same" }),
-    sizeField("Disk", "disk_size", "G", { placeholder: bytes(snapshot.disks[0].disk_size) })),
-  session.isAdmin && field("Node", "placed_on", { autocomplete: "off", placeholder: node ?? "any" })];
-}
+/** `disk` describes the present size of the first disk. */
+export const sizeFields = ({ cpus, memory, disk_size: diskSize }, disk) => h("div", { class: "row sizes" },
+  field("CPUs", "cpus", { type: "number", min: 1, max: 1024, value: cpus, placeholder: "same" }),
+  sizeField("Memory", "memory", "M", { value: memory, placeholder: "same" }),
+  sizeField("Disk", "disk_size", "G", { value: diskSize, placeholder: disk }));
 
-const readOverrides = (elements) => ({ cpus: Number(elements.cpus?.value) || null, memory: readSize(elements.memory),
-  disk_size: readSize(elements.disk_size), placed_on: elements.placed_on?.value.trim() || undefined });
+export const readSizes = (elements) =>
+  ({ cpus: Number(elements.cpus?.value) || null, memory: readSize(elements.memory), disk_size: readSize(elements.disk_size) });
+
+const overrideFields = (snapshot, settings = {}) => [sizeFields(settings, bytes(snapshot.disks[0].disk_size)),
+  session.isAdmin && field("Node", "placed_on", { autocomplete: "off", placeholder: settings.requested_placement ?? "any" })];
+
+const readOverrides = (elements) => ({ ...readSizes(elements), placed_on: elements.placed_on?.value.trim() || undefined });
+
+export const labFileNotice = ({ metadata: { "sf-apply": file } }) => file && h("p", { class: "notice" },
+  `This instance belongs to the lab file ${file}. If you change its size, write the same size into that file. `,
+  "Otherwise the next sf apply replaces the instance with fresh disks.");
 
 const instanceOf = ({ namespace, instance_name: name }) => fullName({ namespace, name });
 
@@ -30,11 +37,12 @@ const ageOf = (snapshot) => [`The snapshot is ${age(snapshot.created_at)} old (`
 const flushNotice = ({ flushed }) => flushed === false &&
   h("p", { class: "notice" }, "The snapshot may be missing recent writes because the guest did not flush its file systems.");
 
-async function restoreLiving(snapshot, button) {
+async function restoreLiving(snapshot, button, sizes) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
   const loss = snapshot.has_run_since ? "The guest has run since then, and its changes will be lost." : "The guest has not run since then.";
   return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
-    content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), overrideFields(snapshot, instance)],
+    content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), labFileNotice(instance),
+      overrideFields(snapshot, { ...instance, ...sizes })],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
 }
 
@@ -47,9 +55,9 @@ function restoreDeleted(snapshot, button) {
     bodyOf: (elements) => ({ name: elements.name?.value, ...readOverrides(elements) }) }, [{ name, uuid: snapshot.instance_uuid }]);
 }
 
-export async function askRestore(snapshot, { say }, button = "Restore") {
+export async function askRestore(snapshot, { say }, button = "Restore", sizes = {}) {
   const restore = snapshot.current_instance_uuid ? restoreLiving : restoreDeleted;
-  const results = await restore(snapshot, button).catch((error) => { say(error.message, true); });
+  const results = await restore(snapshot, button, sizes).catch((error) => { say(error.message, true); });
   if (results) location.hash = `#${path("instances", results[0].made.uuid)}`;
 }
 

@@ -36,6 +36,22 @@ BOOTING_GUEST = """{
   };
 }"""
 
+# The words of plain letters that begin in one line and end in another.
+BROKEN_WORDS = """{
+  const texts = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
+  const broken = [];
+  while (texts.nextNode()) {
+    if (texts.currentNode.parentElement.closest("a, caption, .unseen")) continue;
+    for (const word of texts.currentNode.data.matchAll(/[A-Za-z]+/g)) {
+      const range = new Range();
+      range.setStart(texts.currentNode, word.index);
+      range.setEnd(texts.currentNode, word.index + word[0].length);
+      if (range.getClientRects().length > 1) broken.push(word[0]);
+    }
+  }
+  broken;
+}"""
+
 
 class PageTest(InBrowser, SfTest):
     def asked(self) -> Node:
@@ -249,16 +265,19 @@ class Snapshots(PageTest):
 
     def test_a_resize_takes_no_snapshot_from_before_the_shutdown(self) -> None:
         browser = self.browser
-        self.open_box()
+        self.open_box(metadata={"sf-apply": "course"})
         browser.pick("Resize")
+        browser.wait_text("belongs to the lab file course")
+        browser.click("Choose the size")
+        browser.fill("memory", "0.125G")
+        browser.click("Continue")
         self.take_snapshot()
         browser.wait_texts("[aria-current=step]", ["Shut down"])
         self.client.call("POST", "/instances/box/poweroff")
         browser.click("Take a snapshot", ".resize button")
         browser.click("Take it")
-        browser.click("Choose the size")
+        browser.click("Resize", ".resize button")
         browser.wait_text("Resize box from snapshot-2?")
-        browser.fill("memory", "0.125G")
         self.assertEqual(128, self.submit_for_instance("Resize")["memory"])
 
 
@@ -271,6 +290,26 @@ class Views(PageTest):
         self.browser.click("Disks")
         self.browser.wait_texts(".tabs [aria-current], .loading", ["Disks", "Loading …"])
         self.assertEqual(heading, self.browser.texts(".title"))
+
+    def test_a_boot_without_output_and_a_panic_are_named(self) -> None:
+        box = self.open_box()["uuid"]
+        with open(self.node.folder(box) / "console.log", "a") as log:
+            log.write("---[ end Kernel panic - not syncing: test ]---\n")
+        self.browser.wait_text("halted after a kernel panic")
+        self.client.call("POST", f"/instances/{box}/reboothard")
+        self.browser.wait_text("--- This boot has printed nothing")
+        self.browser.wait_text("Take a screenshot to see why")
+
+    def test_no_word_of_a_quota_is_broken(self) -> None:
+        name = self.new_namespace().namespace
+        self.admin.call("PUT", f"/auth/namespaces/{name}/limits",
+                        {"cpus": 64, "memory": 131000, "disk": 2000, "instances": 10, "addresses": 2, "networks": 3})
+        self.log_in("system", SYSTEM_KEY)
+        self.browser.click("Namespaces")
+        self.browser.wait_text("Floating addresses")
+        for width in (1024, 1366, 1920):
+            self.browser.screen(width)
+            self.assertEqual([], self.browser.js(BROKEN_WORDS), width)
 
     def test_a_console_that_was_opened_during_the_boot_offers_a_password_after_it(self) -> None:
         browser = self.browser
