@@ -198,7 +198,8 @@ inline constexpr Endpoint<Empty, void> kRebootInstance = {
     {.id = "rebootInstance",
      .method = kPost,
      .path = "/instances/{ref}/rebootsoft",
-     .summary = "Ask the operating system to reboot. The node repeats the request every 10 s until the guest obeys, for at most five minutes.",
+     .summary = "Ask the operating system to reboot. The node repeats the request every 10 s until "
+                "the guest obeys, for at most five minutes.",
      .errors = {406, 409},
      .latency = Latency::kGuest}};
 
@@ -221,8 +222,9 @@ inline constexpr Endpoint<Empty, void> kShutDownInstance = {
     {.id = "shutDownInstance",
      .method = kPost,
      .path = "/instances/{ref}/poweroffsoft",
-     .summary =
-         "Ask the operating system to shut down. power_state becomes off when it has done so. The node repeats the request every 10 s, for at most five minutes or until the next power request.",
+     .summary = "Ask the operating system to shut down. power_state becomes off when it has done "
+                "so. The node repeats the request every 10 s, for at most five minutes or until "
+                "the next power request.",
      .errors = {406, 409},
      .latency = Latency::kGuest}};
 

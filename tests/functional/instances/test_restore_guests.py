@@ -97,7 +97,7 @@ class Flushes(SfTest):
         self.sf("instance", "poweron", "box")
         self.assertEqual("third\n", self.execute("cat /boot/note"))
 
-        self.execute("(sleep 1; killall -STOP agent; echo FROZEN >/dev/console) &")
+        self.execute("(sleep 1; killall -STOP agent; echo FROZEN >/dev/console) >/dev/null 2>&1 &")
         self.client.wait_console("box", "FROZEN", 10)
         self.warns("may be missing recent writes", "instance", "snapshot", "box", "hung")
         self.assertEqual([True, True, False], [one["flushed"] for one in self.client.call("GET", "/named-snapshots")])
