@@ -146,6 +146,8 @@ Result<SshKey> EnsureOwnKey() {
                 file.string());
   if (TRY(RunProgram({"ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file})) != 0)
     return Fail(Code::kInternal, "ssh-keygen could not create {}", file.string());
+  // Empty keys after a power cut would lock the user out of her instances.
+  TRY(FlushToDisk(folder));
   fmt::print(stderr, "sf: created SSH key {}\n", file.string());
   return ReadSshKey(file.string() + ".pub");
 }
