@@ -32,6 +32,7 @@
 #include "node/commands/lost_found.h"
 #include "node/commands/members.h"
 #include "node/commands/notify.h"
+#include "node/commands/report.h"
 #include "node/commands/restart_check.h"
 #include "node/commands/rotate_secrets.h"
 #include "node/commands/setup.h"
@@ -151,6 +152,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kBackup: return Backup(invocation);
     case Command::kRestore: return RestoreDatabase(invocation);
     case Command::kCheck: return Check(invocation.config);
+    case Command::kReport: return PrintReport(invocation);
     case Command::kNotify: return Notify(invocation);
     case Command::kDatabase: return ShowDatabase(invocation.config);
     case Command::kAddDatabase: return AddDatabaseCopy(invocation.config);
@@ -194,7 +196,8 @@ int main(int argc, char** argv) {
     return 2;
   }
   if (invocation->command == sf::Command::kRun) sf::AwaitMount(invocation->config.storage_path);
-  sf::RecallDatabaseHosts(invocation->config);
+  // A report reads the disk only in its parts, which have time limits.
+  if (invocation->command != sf::Command::kReport) sf::RecallDatabaseHosts(invocation->config);
   if (invocation->command == sf::Command::kProbeKvm) return sf::compute::RunKvmProbe();
   if (const auto done = sf::Do(*invocation); !done) {
     std::fprintf(stderr, "sf-node: %s\n", done.error().message.c_str());

@@ -212,7 +212,7 @@ stage_host() {
 # The scripts behind the README's two commands.
 stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py tests/bench/suites_test.py; }
 
-package_modules=(versions install run cluster database power_cut revival)
+package_modules=(versions install run cluster database power_cut report revival)
 stage_package() {
   local name
   [ $# != 0 ] || set -- "${package_modules[@]}"

@@ -19,6 +19,8 @@ sf_library(sf_commands
   lost_found.cc
   members.cc
   public_ports.cc
+  redaction.cc
+  report.cc
   setup.cc
   systemd_unit.cc
   user_settings.cc

@@ -82,6 +82,7 @@ const std::map<std::string, Command> kCommands = {
     {"export", Command::kExportLost},
     {"delete", Command::kDeleteLost},
     {"verify", Command::kVerify},
+    {"report", Command::kReport},
     {"open-ports", Command::kOpenPorts},
     {"probe-kvm", Command::kProbeKvm},
     {"note-serials", Command::kNoteSerials},
@@ -292,6 +293,9 @@ void AddCommands(CLI::App& app, CommandLine& line) {
       ->add_flag("--defaults", line.defaults, "print a configuration file with the default values");
   app.add_subcommand("members", "List the nodes and their state, as this node sees them.")
       ->add_flag("--json", line.json, kJsonHelp);
+  app.add_subcommand("report",
+                     "Print this node's versions, hardware, settings, state and recent logs, "
+                     "without secrets, for a bug report. Nothing is sent.");
   AddNotifyCommand(app, line);
   AddDatabaseCommands(app, line);
   app.add_subcommand("migrate", "Migrate the database's schema to this release, and exit.");

@@ -230,9 +230,14 @@ Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
   settings.merge(TRY(ReadVariables(environment)));
   for (const auto& [name, setting] : settings) invocation.given[name] = setting.text;
   invocation.config_file = line.file.empty() ? std::string(kDefaultConfigFile) : line.file;
-  settings.merge(TRY(ReadFile(invocation.config_file, !line.file.empty())));
-  TRY(ApplyAll(invocation.command, host, settings, invocation.config));
-  TRY(CheckTogether(invocation.config));
+  const auto configured = [&]() -> Result<void> {
+    settings.merge(TRY(ReadFile(invocation.config_file, !line.file.empty())));
+    TRY(ApplyAll(invocation.command, host, settings, invocation.config));
+    return CheckTogether(invocation.config);
+  }();
+  // A report must work when the options are wrong. It then shows this error among its parts.
+  if (!configured && invocation.command != Command::kReport)
+    return tl::unexpected(configured.error());
 
   if (invocation.command == Command::kPrint) {
     invocation.text = Describe(settings, invocation.config);

@@ -137,6 +137,7 @@ enum class Command {
   kExportLost,
   kDeleteLost,
   kVerify,
+  kReport,
   kOpenPorts,
   kClearHost,
   kNoteSerials,

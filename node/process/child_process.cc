@@ -68,6 +68,10 @@ struct Pipe {
   }
 };
 
+tl::unexpected<Error> CannotOpenPipe() {
+  return Fail(Code::kUnavailable, "cannot open a pipe: {}", std::generic_category().message(errno));
+}
+
 struct SpawnSettings {
   posix_spawn_file_actions_t actions;
   posix_spawnattr_t attributes;
@@ -158,8 +162,17 @@ int Reap(pid_t child) {
   return status;
 }
 
+std::vector<char*> NullTerminated(std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  pointers.reserve(words.size() + 1);
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
 Result<pid_t> Spawn(const std::vector<std::string>& command, const ChildLimits& limits,
-                    const Pipe& input, const Pipe& output, const Pipe& errors) {
+                    const Pipe& input, const Pipe& output, const Pipe& errors,
+                    std::vector<std::string> variables = {}) {
   std::vector<std::string> words = {"prlimit", fmt::format("--as={}", limits.address_space),
                                     fmt::format("--cpu={}", limits.deadline.count()), "--core=0"};
   if (limits.file_bytes > 0) words.push_back(fmt::format("--fsize={}", limits.file_bytes));
@@ -170,15 +183,12 @@ Result<pid_t> Spawn(const std::vector<std::string>& command, const ChildLimits& 
       words.insert(words.end(), {"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"});
   }
   words.insert(words.end(), command.begin(), command.end());
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  std::string path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  std::string locale = "LC_ALL=C";
+  variables.emplace_back("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+  variables.emplace_back("LC_ALL=C");
   // A heap for each of its threads would use 128 MiB of address space, and exceed the limit.
-  std::string heaps = "MALLOC_ARENA_MAX=1";
-  std::array<char*, 4> environment = {path.data(), locale.data(), heaps.data(), nullptr};
+  variables.emplace_back("MALLOC_ARENA_MAX=1");
+  const std::vector<char*> arguments = NullTerminated(words);
+  const std::vector<char*> environment = NullTerminated(variables);
 
   const SpawnSettings settings(input, output, errors, limits.only_files);
   pid_t child = 0;
@@ -197,6 +207,26 @@ std::string Tail(std::string_view text) {
   return std::string(text);
 }
 
+/// Appends both streams of `command` to `text`. An error says how it ended.
+Result<void> Transcribe(const std::vector<std::string>& command, const ChildLimits& limits,
+                        const std::vector<std::string>& variables, std::string& text) {
+  Pipe input;
+  Pipe output;
+  if (!input.Open() || !input.Fill("") || !output.Open()) return CannotOpenPipe();
+  const pid_t child = TRY(Spawn(command, limits, input, output, output, variables));
+  output.CloseWrite();
+
+  Pipe no_errors;
+  std::string unused;
+  Result<void> collected = Collect(child, output, no_errors, limits, {}, text, unused);
+  const int status = Reap(child);
+  if (!collected) return collected;
+  if (WIFSIGNALED(status)) return Fail(Code::kInternal, "killed by signal {}", WTERMSIG(status));
+  if (WEXITSTATUS(status) > limits.highest_good_status)
+    return Fail(Code::kInternal, "exit status {}", WEXITSTATUS(status));
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> RunChild(const std::vector<std::string>& command, const ChildLimits& limits,
@@ -204,10 +234,8 @@ Result<std::string> RunChild(const std::vector<std::string>& command, const Chil
   Pipe given;
   Pipe output;
   Pipe errors;
-  if (!given.Open() || !given.Fill(input) || !output.Open() || !errors.Open()) {
-    return Fail(Code::kUnavailable, "cannot open a pipe: {}",
-                std::generic_category().message(errno));
-  }
+  if (!given.Open() || !given.Fill(input) || !output.Open() || !errors.Open())
+    return CannotOpenPipe();
   // Landlock confines a thread for good, so that needs a new one.
   const auto thread = limits.only_files.empty() ? std::launch::deferred : std::launch::async;
   const pid_t child =
@@ -230,6 +258,15 @@ Result<std::string> RunChild(const std::vector<std::string>& command, const Chil
     return Fail(Code::kInternal, "{} failed: {}", command[0], Tail(err));
   }
   return out;
+}
+
+std::string TranscribeChild(const std::vector<std::string>& command, const ChildLimits& limits,
+                            const std::vector<std::string>& variables) {
+  SF_CHECK(limits.only_files.empty());  // That would confine the calling thread.
+  std::string text;
+  const Result<void> ended = Transcribe(command, limits, variables, text);
+  if (!text.empty() && !text.ends_with('\n')) text += '\n';
+  return ended ? text : fmt::format("{}[{}]\n", text, ended.error().message);
 }
 
 }  // namespace sf

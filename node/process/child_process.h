@@ -32,4 +32,10 @@ struct ChildLimits {
 Result<std::string> RunChild(const std::vector<std::string>& command, const ChildLimits& limits,
                              const std::stop_token& stop = {}, std::string_view input = {});
 
+/// Runs `command` like RunChild(), with these NAME=value in addition to the fixed environment.
+/// Returns what a terminal would show: standard output and standard error, even if the command
+/// fails or exceeds a limit. The last line then says so, in brackets.
+std::string TranscribeChild(const std::vector<std::string>& command, const ChildLimits& limits,
+                            const std::vector<std::string>& variables = {});
+
 }  // namespace sf

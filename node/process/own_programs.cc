@@ -13,7 +13,8 @@ Result<std::string> FindOwnProgram(std::string_view name) {
   const auto prefix =
       std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
   const auto installed = prefix / "libexec/shakenfist" / name;
-  for (const auto& path : {installed, prefix / "net" / name}) {
+  for (const auto& path :
+       {installed, prefix / "bin" / name, prefix / "net" / name, prefix / "node/cli" / name}) {
     if (Exists(path)) return path.string();
   }
   return Fail(Code::kNotFound, "{} is missing; reinstall Shaken Fist", installed.string());
