@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the names that node/package/version.cmake gives to commits, with git, CMake and dpkg."""
+"""Tests the names that node/package/version.cmake gives to commits, with git, CMake and dpkg, and the cheap steps of
+node/package/release."""
 
+import hashlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
 import unittest
+
+import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = """cmake_minimum_required(VERSION 3.25)
@@ -66,3 +71,30 @@ class Versions(unittest.TestCase):
             self.assertEqual(f"0.2.0+g{commit}", release)
             self.assertRegex(version, rf"^0\.2\.0\+20241225031244\.\d\.g{commit}~")
             self.assert_ascending(before, version, self.names()[1])
+
+
+def release(*arguments: object) -> subprocess.CompletedProcess:
+    return subprocess.run([ROOT / "node/package/release", *arguments], capture_output=True, text=True, check=False)
+
+
+def test_a_release_needs_the_tag_of_its_version(tmp_path: pathlib.Path) -> None:
+    done = release("build", "v0.0.1", tmp_path)
+    assert done.returncode == 1
+    assert re.search(r"the tag is v0\.0\.1, but CMakeLists\.txt has version \d+\.\d+\.\d+:", done.stderr)
+
+
+def test_the_checksums_of_a_release_name_no_directory(tmp_path: pathlib.Path) -> None:
+    (tmp_path / "one.deb").write_bytes(b"package")
+    assert release("checksum", tmp_path).returncode == 0
+    assert (tmp_path / "SHA256SUMS").read_text() == f"{hashlib.sha256(b'package').hexdigest()}  one.deb\n"
+
+
+@pytest.mark.parametrize("answer", ["echo false", "echo HTTP 502 >&2; exit 1"])
+def test_a_release_changes_only_a_draft(answer: str, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "one.deb").write_bytes(b"package")
+    (tmp_path / "gh").write_text(f'#!/bin/sh\necho "$2" >>{tmp_path}/calls\n{answer}\n')
+    (tmp_path / "gh").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    release("checksum", tmp_path)
+    assert release("draft", "v1.0.0", tmp_path).returncode == 1
+    assert (tmp_path / "calls").read_text() == "view\n"
