@@ -142,6 +142,13 @@ Result<void> PrintConcerns(const Config& config) {
               "fix the checks marked FAILED above, then run sudo sf-node check");
 }
 
+void PrintAdvice(const Config& config, store::Store& store) {
+  fmt::print("{}", DescribeOpenPorts(config, store));
+  if (store.cluster.GetOrEmpty(store::kNotifications) == "")
+    fmt::print("Notifications are off. To get alerts by chat or mail: sf-node notify --help\n");
+  fmt::print("To test all nodes with real guests: sf-smoke debian:13\n");
+}
+
 /// Keeps a certificate of the operator. A cluster that was set up by hand gets no authority,
 /// because its other nodes would not trust this one.
 Result<void> AddCertificate(Config& config, store::Store& store, OptionTexts& options) {
@@ -258,9 +265,7 @@ Result<void> SetUp(const Invocation& invocation) {
                 "the cluster is running, but the files listed above are missing: rerun this "
                 "command with a backup that contains them");
   }
-  fmt::print("{}", DescribeOpenPorts(config, *store));
-  if (store->cluster.GetOrEmpty(store::kNotifications) == "")
-    fmt::print("Notifications are off. To get alerts by chat or mail: sf-node notify --help\n");
+  PrintAdvice(config, *store);
 
   const auto token = MakeToken(config);
   if (!token) {

@@ -3,7 +3,7 @@
 include(GNUInstallDirs)
 find_program(HELP2MAN help2man)
 if(NOT HELP2MAN)
-  message(STATUS "help2man is missing, so there will be no manual page of sf-upgrade and no target deb")
+  message(STATUS "help2man is missing, so there will be no manual pages of the scripts and no target deb")
 endif()
 set(SF_MADE ${CMAKE_CURRENT_BINARY_DIR}/made)
 set(CPACK_PACKAGE_CONTACT "Shaken Fist maintainers <shakenfist@localhost>")
@@ -23,6 +23,17 @@ endfunction()
 function(manual_page program section)
   made(${program}.${section} ${program} $<TARGET_FILE:${program}> --help-man)
   compressed(${program}.${section})
+endfunction()
+
+# install_script(NAME SUMMARY): a command for administrators, with a manual page made from its --help.
+function(install_script name summary)
+  install(PROGRAMS ${name} DESTINATION ${CMAKE_INSTALL_BINDIR})
+  if(HELP2MAN)
+    made(${name}.8 ${name} ${HELP2MAN} --no-info --no-discard-stderr --section 8 --version-string ${PROJECT_VERSION}
+         --name ${summary} ${CMAKE_CURRENT_SOURCE_DIR}/${name})
+    compressed(${name}.8)
+    install(FILES ${SF_MADE}/${name}.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 OPTIONAL)
+  endif()
 endfunction()
 
 # install_for_systemd(FILE NAME): the file names our programs below /usr. The prefix is known only when installing.
@@ -72,12 +83,8 @@ if(NOT SF_CLIENT_ONLY)
   install_sf(shakenfist lintian-overrides)
   manual_page(sf-node 8)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-  install(PROGRAMS sf-upgrade DESTINATION ${CMAKE_INSTALL_BINDIR})
-  if(HELP2MAN)
-    made(sf-upgrade.8 sf-upgrade ${HELP2MAN} --no-info --no-discard-stderr --section 8 --version-string ${PROJECT_VERSION}
-         --name "upgrade a cluster of the Shaken Fist cloud" ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
-    compressed(sf-upgrade.8)
-  endif()
+  install_script(sf-smoke "test a cluster of the Shaken Fist cloud with real guests")
+  install_script(sf-upgrade "upgrade a cluster of the Shaken Fist cloud")
   # The daemon looks for these beside its own directory: see node/process/own_programs.h.
   install(TARGETS sf-services RUNTIME DESTINATION libexec/shakenfist)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
@@ -95,7 +102,7 @@ if(NOT SF_CLIENT_ONLY)
   install(CODE [[string(REGEX REPLACE "^/usr$" "" etc_prefix "${CMAKE_INSTALL_PREFIX}")]])
   install(CODE "file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/needrestart.conf\" TYPE FILE RENAME shakenfist.conf
                      DESTINATION \"\${etc_prefix}/etc/needrestart/conf.d\")")
-  install(FILES ${SF_MADE}/sf-node.8.gz ${SF_MADE}/sf-upgrade.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 OPTIONAL)
+  install(FILES ${SF_MADE}/sf-node.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 OPTIONAL)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(FILES monitoring/alerts.yml monitoring/grafana.json

@@ -22,6 +22,7 @@ string(STRIP "${page_packages}" page_packages)
 string(REPLACE "\n" ";" page_packages "${page_packages}")
 list(REMOVE_ITEM page_packages novnc)
 list(APPEND recommended ${page_packages})
+list(APPEND recommended openssh-client) # for sf ssh and sf-smoke
 # Earlier versions recommended the whole of MariaDB. Without this, apt would call it unused.
 set(suggested mariadb-server mariadb-client novnc)
 list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")

@@ -277,7 +277,7 @@ def test_a_node_of_the_first_release_is_upgraded(second, deb_of):
 
 
 @slow
-def test_the_scripts_of_vagrant_make_a_cluster(machines):
+def test_the_scripts_of_vagrant_make_a_cluster(machines, tiny):
     """What Vagrant does on its virtual machines: see vagrant/Vagrantfile."""
     vagrant = "/srv/vagrant"  # The checkout may be in a home folder, which the machines do not see.
     without_lists = "/usr/local/sbin/apt-get"  # no package list can be fetched here, and apt tries for minutes
@@ -292,4 +292,5 @@ def test_the_scripts_of_vagrant_make_a_cluster(machines):
                 machine.run("cp /this.deb /tmp/shakenfist.deb")
             does(f"Vagrant makes {machine.name} a node", machine,
                  f"PATH=/usr/local/sbin:$PATH {vagrant}/node {machine.address} {machines[0].address}")
-    does("the cluster works", machines[0], f"{vagrant}/smoke {len(machines)} | grep OK")
+    shutil.copy(tiny, machines[0].disk)
+    print(does("the cluster works", machines[0], f"{vagrant}/smoke {len(machines)} /srv/{tiny.name}", seconds=1500))
