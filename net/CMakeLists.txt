@@ -26,6 +26,7 @@ sf_library(sf_net
   services_folder.cc
   services_image.cc
   services_spec.cc
+  source_rules.cc
   tap.cc
   term_notice.cc
   vxlan_mesh.cc

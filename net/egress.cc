@@ -76,7 +76,7 @@ Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
   WantedEgress egress{.nic = nic, .floating = floating, .masquerade = true};
   egress.router = IsRouter();
   if (nic.empty()) return egress;
-  egress.has_ipv6 = PublicIpv6Address(nic).has_value();
+  egress.address6 = PublicIpv6Address(nic);
   const int link = TRY(netlink.FindLink(nic)).index;
   std::set<int> prefix_lengths;
   for (const LinkAddress& own : TRY(netlink.Addresses())) {

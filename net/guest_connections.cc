@@ -17,6 +17,7 @@
 #include "net/nftables.h"
 #include "node/base/file.h"
 #include "node/base/file_descriptor.h"
+#include "node/base/gateway_mac.h"
 #include "node/base/number.h"
 
 namespace sf::net {
@@ -118,25 +119,32 @@ std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection) {
          addresses + SynAck(addresses, connection.peer.port, connection.guest.port);
 }
 
+/// The frame comes from the gateway, because guests in an isolated network get no others.
+static std::string FrameTo(const std::string& mac, std::uint16_t type, const std::string& packet) {
+  std::string frame;
+  for (std::size_t i = 0; i < ETH_ALEN; ++i)
+    frame += static_cast<char>(ToNumber<std::uint8_t>(mac.substr(3 * i, 2), 16).value_or(0));
+  frame.append(kGatewayMac.begin(), kGatewayMac.end());
+  return frame + Bytes16(type) + packet;
+}
+
 template <class Address>
 static Result<void> SendInFamily(const std::string& cluster_id, const GuestBridges& guests) {
   if (guests.empty()) return {};
   auto connections = TRY(ReadConnections<Address>(cluster_id));
   std::erase_if(connections, [&](const auto& one) { return !guests.contains(one.mac); });
   if (connections.empty()) return {};
-  const FileDescriptor sender(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  const FileDescriptor sender(::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (sender.get() < 0) return FailErrno("open", "a socket for keepalives");
+  constexpr std::uint16_t kType = kIsIpv6<Address> ? ETH_P_IPV6 : ETH_P_IP;
   for (const ConnectionOf<Address>& connection : connections) {
     sockaddr_ll to = {};
     to.sll_family = AF_PACKET;
-    to.sll_protocol = htons(kIsIpv6<Address> ? ETH_P_IPV6 : ETH_P_IP);
+    to.sll_protocol = htons(kType);
     to.sll_ifindex = guests.at(connection.mac);
-    to.sll_halen = ETH_ALEN;
-    for (std::size_t i = 0; i < ETH_ALEN; ++i)
-      to.sll_addr[i] = ToNumber<std::uint8_t>(connection.mac.substr(3 * i, 2), 16).value_or(0);
-    const std::string packet = KeepalivePacket(connection);
+    const std::string frame = FrameTo(connection.mac, kType, KeepalivePacket(connection));
     // One guest that does not take its packets must not keep the others from theirs.
-    (void)::sendto(sender.get(), packet.data(), packet.size(), 0,
+    (void)::sendto(sender.get(), frame.data(), frame.size(), 0,
                    reinterpret_cast<const sockaddr*>(&to), sizeof(to));
     std::this_thread::sleep_for(kBetweenKeepalives);
   }

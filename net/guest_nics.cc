@@ -23,6 +23,8 @@ namespace {
 using nlohmann::json;
 
 constexpr std::string_view kTapPrefix = "sf-";
+/// The name of the chain of isolated.nft is that of the tap, followed by this.
+constexpr char kToGuest[] = "_to_guest";
 constexpr std::size_t kTapDigits = 12;
 constexpr std::size_t kMarkBytes = 16;
 // Links are put in this group to be removed. No other link is in it.
@@ -108,12 +110,14 @@ Result<Rules> RulesOf(const std::string& cluster_id, const GuestNic& nic,
   for (const Netblock& block : nic.reserved) values["reserved"].push_back(ToString(block));
   const char* const file = TemplateFor(nic);
   values["gateway"] = ToString(nic.gateway.value_or(IpAddress()));
-  values["gateway_mac"] = fmt::format("{:02x}", fmt::join(kGatewayMac, ":"));
+  values["gateway_mac"] = GatewayMacText();
+  values["to_guest"] = TapName(nic.interface) + kToGuest;
   std::string fixed;
   if (nic.has_ipv6) fixed = TRY(Ipv6NicRules(RulesTable(cluster_id), nic, templates));
   // A bridge passes frames for these addresses to the host itself, past the rules of bridges.nft.
   fixed += fmt::format("insert rule netdev {} {} ether daddr 01:80:c2:00:00:00/44 counter drop\n",
                        RulesTable(cluster_id), TapName(nic.interface));
+  if (nic.isolated) fixed += TRY(templates.Render("isolated.nft", values));
   if (nic.timed) fixed += TimedRules(RulesTable(cluster_id), TapName(nic.interface));
   Rules rules;
   rules.mark = HexDigest(TRY(templates.Render(file, values)) + fixed, kMarkBytes);
@@ -269,7 +273,9 @@ Result<GuestNics::Part> GuestNics::Prepare(const GuestNic& nic,
                 link.alias);
   }
   const auto loaded = chains.marks.find(name);
-  if (loaded == chains.marks.end() || loaded->second != wanted.mark) part.rules = wanted.text;
+  const bool is_loaded = loaded != chains.marks.end() && loaded->second == wanted.mark &&
+                         (!nic.isolated || chains.isolated.contains(name));
+  if (!is_loaded) part.rules = wanted.text;
   SetLink plug = Difference(link, nic, port);
   if (link.alias != alias) plug.alias = alias;
   if (plug != SetLink{.index = link.index}) part.plug = plug;
@@ -355,8 +361,10 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
   std::string commands;
   for (const std::string& chain : chains) {
     // Some kernels remove a chain with its tap. Add it first, so that it can be deleted.
-    commands += fmt::format("add table netdev {0}\nadd chain netdev {0} {1}\n", table, chain);
-    commands += fmt::format("delete chain netdev {} {}\n", table, chain);
+    commands += fmt::format("add table netdev {}\n", table);
+    for (const std::string& name : {chain, chain + kToGuest})
+      commands +=
+          fmt::format("add chain netdev {0} {1}\ndelete chain netdev {0} {1}\n", table, name);
     if (sets.find("set " + chain) != sets.npos)
       commands += fmt::format("delete set netdev {} {}\n", table, chain);
   }
@@ -376,7 +384,11 @@ Result<GuestNics::Chains> GuestNics::ReadChains(Nftables& nftables) const {
     if (const auto family = After(line, "table")) ours = line.find(' ' + table + ' ') != line.npos;
     if (!ours) continue;
     chains.table = true;
-    if (const auto name = After(line, "chain")) chains.marks[chain = *name];
+    if (const auto name = After(line, "chain")) {
+      chain = name->substr(0, name->find(kToGuest));
+      chains.marks[chain];
+      if (chain != *name) chains.isolated.insert(chain);
+    }
     if (const auto mark = After(line, "comment")) {
       chains.marks[chain] = mark->substr(0, mark->rfind('"')).substr(1);
     }

@@ -39,6 +39,7 @@ struct GuestNic {
   /// On a LAN with any_address: it may use all addresses outside these blocks, which do not
   /// overlap.
   std::set<Netblock> reserved = {};
+  bool isolated = false;  ///< It gets frames only from the gateway.
   auto operator<=>(const GuestNic&) const = default;
 };
 
@@ -52,7 +53,8 @@ Result<std::string> NicRules(const std::string& cluster_id, const GuestNic& nic,
 Result<void> CheckNicTemplate(const Templates& templates);
 
 /// The NICs of this host's guests: each has a tap device in the bridge of its network, with a chain
-/// of rules that accepts only what its guest may send.
+/// of rules that accepts only what its guest may send. In an isolated network, a second chain
+/// decides what the guest gets.
 ///
 /// The tap and its rules exist before QEMU opens the tap, and stay while the guest is off, so a
 /// guest can never send without rules. Each call reads the kernel and changes only what differs.
@@ -94,6 +96,7 @@ class GuestNics {
   struct Chains {
     bool table = false;                        ///< whether the cluster's table exists
     std::map<std::string, std::string> marks;  ///< digests of loaded rules, by tap
+    std::set<std::string> isolated;            ///< the taps that have the chain of isolated.nft
   };
   /// The missing parts of one NIC.
   struct Part {

@@ -111,11 +111,11 @@ Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::
   if (!wanted) return {};
   const json families = json::array(
       {InFamily(/*ipv6=*/false, {{"suffix", ""}}), InFamily(/*ipv6=*/true, {{"suffix", "6"}})});
-  const std::string rules = TRY(templates_.Render(
-      "connections.nft", {{"connections_table", table},
-                          {"families", families},
-                          {"mixed_releases", mixed_releases},
-                          {"gateway_mac", fmt::format("{:02x}", fmt::join(kGatewayMac, ":"))}}));
+  const std::string rules =
+      TRY(templates_.Render("connections.nft", {{"connections_table", table},
+                                                {"families", families},
+                                                {"mixed_releases", mixed_releases},
+                                                {"gateway_mac", GatewayMacText()}}));
   if (exists && rules == connection_rules_) return {};
   TRY(nftables.Run(rules));
   connection_rules_ = rules;

@@ -8,6 +8,9 @@
 #include <optional>
 #include <set>
 
+#include "net/source_rules.h"
+#include "node/base/reserved_netblocks.h"
+
 namespace sf::net {
 
 using nlohmann::json;
@@ -45,31 +48,18 @@ json InFamily(bool ipv6, json values) {
 
 namespace {
 
-/// The values of ports.nft in one family follow from these.
-struct Ports {
-  std::optional<Ipv6Netblock> netblock6 = {};  ///< none for IPv4
-  std::vector<PublishedPort> published = {};
-  std::vector<FloatingAddress> floating = {};
-  std::vector<std::string> outside = {};  ///< The gateway's address comes first.
-  std::vector<std::string> nodes = {};
-
-  std::string Guest(IpAddress ipv4) const {
-    return netblock6 ? ToString(netblock6->AddressOf(ipv4)) : ToString(ipv4);
-  }
-};
-
-Ports Ipv4Ports(const WantedNetwork& network) {
-  Ports ports{.published = network.published,
-              .floating = network.floating,
-              .outside = {ToString(*network.floating_gateway)}};
+WaysIn Ipv4Ports(const WantedNetwork& network) {
+  WaysIn ports{.published = network.published,
+               .floating = network.floating,
+               .outside = {ToString(*network.floating_gateway)}};
   if (network.publish_address) ports.outside.push_back(ToString(*network.publish_address));
   for (const IpAddress node : network.public_addresses) ports.nodes.push_back(ToString(node));
   return ports;
 }
 
 /// Only public ports have an IPv6 address outside.
-Ports Ipv6Ports(const WantedNetwork& network) {
-  Ports ports{.netblock6 = network.netblock6, .published = network.published};
+WaysIn Ipv6Ports(const WantedNetwork& network) {
+  WaysIn ports{.netblock6 = network.netblock6, .published = network.published};
   std::erase_if(ports.published, [](const PublishedPort& port) { return !port.is_public; });
   ports.outside = {ports.Guest(network.gateway)};
   for (const Ipv6Address& node : network.public_addresses6) ports.nodes.push_back(ToString(node));
@@ -78,17 +68,17 @@ Ports Ipv6Ports(const WantedNetwork& network) {
 
 /// The published ports by which clients must have reached these ports of guests. A guest with a
 /// floating address may have been called there instead.
-json ResumablePorts(const Ports& ports) {
+json ResumablePorts(const WaysIn& ports) {
   json resumable = json::array();
   for (const PublishedPort& port : ports.published) {
-    if (std::ranges::count(ports.floating, port.inside, &FloatingAddress::inside) > 0) continue;
+    if (ports.Floats(port.inside)) continue;
     resumable.push_back(
         {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}});
   }
   return resumable;
 }
 
-Result<std::string> PortRules(const NetworkId& network, const Ports& ports,
+Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
                               const Templates& templates) {
   json guests = json::array();
   std::map<std::uint16_t, json> leads_to;
@@ -119,8 +109,7 @@ Result<std::string> PortRules(const NetworkId& network, const Ports& ports,
     }
   }
   if (guests.empty() && guarded.empty()) return std::string();
-  json outside = ports.outside;
-  for (const std::string& node : ports.nodes) outside.push_back(node);
+  const json outside = ports.PortAddresses();
   std::set<std::uint16_t> public_ports;
   for (const PublishedPort& port : ports.published) {
     if (port.is_public) public_ports.insert(port.port);
@@ -143,6 +132,12 @@ Result<std::string> PortRules(const NetworkId& network, const Ports& ports,
   return templates.Render("ports.nft", InFamily(ports.netblock6.has_value(), values));
 }
 
+Result<std::string> RulesOfWaysIn(const WantedNetwork& network, const WaysIn& ways,
+                                  const WantedEgress& egress, const Templates& templates) {
+  const std::string ports = TRY(PortRules(network.uuid, ways, templates));
+  return ports + TRY(SourceRules(network, ways, egress, templates));
+}
+
 /// Whether guests of this network reach one of its public ports there.
 bool IsPublic(const WantedNetwork& network, const Endpoint& outside) {
   const auto fits = [&](const PublishedPort& port) {
@@ -160,6 +155,12 @@ bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
   return std::ranges::count(network.floating, outside.address, &FloatingAddress::outside) > 0;
 }
 
+/// Returns the expression for the address that a guest has called. In a packet to a neighbour,
+/// that address is already translated.
+std::string Destination(const WantedNetwork& network, std::string_view family) {
+  return fmt::format("{}{} daddr", network.isolated ? "ct original " : "", family);
+}
+
 /// `values` are those of the rules for IPv4.
 Result<std::string> Ipv6GatewayRules(const WantedNetwork& network, const Ipv6Netblock& netblock,
                                      const WantedEgress& egress, json values,
@@ -169,13 +170,16 @@ Result<std::string> Ipv6GatewayRules(const WantedNetwork& network, const Ipv6Net
   for (const Ipv6Address& node : network.public_addresses6) lans.push_back(ToString(node) + "/64");
   values.update({{"mss", network.mtu - network.tunnel_overhead - kIpv6AndTcpHeaderBytes},
                  {"blocks", network.reach_blocks6},
+                 {"internet_blocks", network.internet_blocks6},
+                 {"not_internet", kNotInternet6},
+                 {"destination", Destination(network, "ip6")},
                  {"own_addresses", lans},
                  {"netblock", ToString(netblock)},
                  {"gateway", ToString(netblock.AddressOf(network.gateway))},
-                 {"has_way_out", egress.has_ipv6}});
+                 {"has_way_out", egress.address6.has_value()}});
   std::string rules = TRY(templates.Render("gateway_guard.nft", InFamily(/*ipv6=*/true, values)));
   rules += TRY(templates.Render("gateway6.nft", values));
-  return rules + TRY(PortRules(network.uuid, Ipv6Ports(network), templates));
+  return rules + TRY(RulesOfWaysIn(network, Ipv6Ports(network), egress, templates));
 }
 
 }  // namespace
@@ -200,6 +204,11 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
                        {"restricted", network.restricted},
                        {"names", names},
                        {"blocks", network.reach_blocks},
+                       {"internet", network.reaches_internet},
+                       {"internet_blocks", network.internet_blocks},
+                       {"not_internet", kNotInternet},
+                       {"destination", Destination(network, "ip")},
+                       {"isolated", network.isolated},
                        {"own_addresses", own},
                        {"dns_servers", dns_servers},
                        {"netblock", ToString(network.netblock)},
@@ -212,7 +221,7 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
                        {"routed", routed}};
   std::string rules = TRY(templates.Render("gateway_guard.nft", InFamily(/*ipv6=*/false, values)));
   rules += TRY(templates.Render("gateway.nft", values));
-  rules += TRY(PortRules(network.uuid, Ipv4Ports(network), templates));
+  rules += TRY(RulesOfWaysIn(network, Ipv4Ports(network), egress, templates));
   if (!network.netblock6) return rules;
   return rules + TRY(Ipv6GatewayRules(network, *network.netblock6, egress, values, templates));
 }

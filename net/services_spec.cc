@@ -187,6 +187,8 @@ void ListFields(WantedNetwork& network, auto field) {
   field("restricted", network.restricted);
   field("netblock6", network.netblock6);
   field("lan_bridge", network.lan_bridge);
+  field("isolated", network.isolated);
+  field("reaches_internet", network.reaches_internet);
 }
 
 void ListFields(WantedServices& services, auto field) {
@@ -302,7 +304,8 @@ Result<ServicesStatus> ParseServicesStatus(std::string_view text) {
 
 Result<std::string> DnsmasqConf(const WantedNetwork& network, const std::string& hosts_file,
                                 const std::string& names_file, const Templates& templates) {
-  const auto servers = network.restricted ? std::vector<std::string>() : Texts(network.dns_servers);
+  const auto servers =
+      network.RestrictsNames() ? std::vector<std::string>() : Texts(network.dns_servers);
   auto conf = templates.Render(
       "dnsmasq.conf", {{"network", network.uuid.value},
                        {"dhcp", network.dhcp},
@@ -384,7 +387,7 @@ std::string DnsmasqLocalNames(const WantedNetwork& network) {
     for (const IpAddress server : network.dns_servers)
       text += fmt::format("server=/{}/{}\n", domain, ToString(server));
   };
-  if (network.restricted) text += "server=/#/\n";  // Nobody else hears of other names.
+  if (network.RestrictsNames()) text += "server=/#/\n";  // Nobody else hears of other names.
   for (const std::string& name : network.reach_names) ask_outside(name);
   for (const DnsRecord& record : network.records) {
     if (record.name.find('.') == record.name.npos) continue;
@@ -393,7 +396,7 @@ std::string DnsmasqLocalNames(const WantedNetwork& network) {
     const auto is_above = [&](const std::string& name) {
       return ('.' + record.name).ends_with('.' + name);
     };
-    if (!network.restricted) text += fmt::format("server=/*.{}/#\n", record.name);
+    if (!network.RestrictsNames()) text += fmt::format("server=/*.{}/#\n", record.name);
     if (std::ranges::any_of(network.reach_names, is_above)) ask_outside("*." + record.name);
   }
   return text;

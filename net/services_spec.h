@@ -12,6 +12,7 @@
 
 #include "net/link.h"
 #include "net/term_notice.h"
+#include "node/base/gateway_mac.h"
 #include "node/base/id.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
@@ -37,11 +38,19 @@ struct DnsRecord {
   auto operator<=>(const DnsRecord&) const = default;
 };
 
+/// Only these clients may connect.
+struct SourceList {
+  std::vector<Netblock> ipv4 = {};
+  std::vector<Ipv6Netblock> ipv6 = {};
+  auto operator<=>(const SourceList&) const = default;
+};
+
 /// Traffic to `outside`, an address of the floating network, goes to the guest at `inside`.
 struct FloatingAddress {
   IpAddress outside;
   IpAddress inside;
   std::vector<std::uint16_t> open_ports = {};  ///< that are let in; empty: all
+  std::optional<SourceList> from = {};         ///< none: all
   auto operator<=>(const FloatingAddress&) const = default;
 };
 
@@ -51,14 +60,11 @@ struct PublishedPort {
   std::uint16_t port = 0;
   IpAddress inside;
   std::uint16_t to = 0;
-  bool leaving = false;    ///< gets no new connections
-  bool is_public = false;  ///< The nodes answer it at their own addresses, too.
+  bool leaving = false;                 ///< gets no new connections
+  bool is_public = false;               ///< The nodes answer it at their own addresses, too.
+  std::optional<SourceList> from = {};  ///< none: all
   auto operator<=>(const PublishedPort&) const = default;
 };
-
-/// Filters know the gateway by this address. With IPv6, it also keeps the identity of the router
-/// and of the DHCP server through a takeover.
-inline constexpr Mac kGatewayMac = {0x02, 0x53, 0x46, 0x47, 0x57, 0x01};
 
 /// The set of gateway_guard.nft with the addresses of a name.
 std::string SetOfName(const std::string& name);
@@ -87,13 +93,21 @@ struct WantedNetwork {
   int flows = 0;             ///< that each guest may have begun through the gateway; 0: any number
   int tunnel_overhead = 0;   ///< DHCP tells guests an MTU that is so much lower
   bool any_address = false;  ///< guests may use other addresses than their own
-  bool restricted = false;   ///< guests reach only the next two
+  bool restricted = false;   ///< guests reach only what the fields of their list allow
   std::vector<std::string> reach_names = {}, reach_blocks = {};
   std::optional<Ipv6Netblock> netblock6 = {};  ///< none without IPv6
   std::vector<std::string> reach_blocks6 = {};
   std::vector<Ipv6Address> public_addresses6 = {};
   /// The leg joins this bridge of the operator. `gateway` then only connects to guests.
   std::string lan_bridge = {};
+  bool isolated = false;  ///< guests reach each other only by their outside addresses
+  bool reaches_internet = false;
+  /// Guests reach these blocks only as far as they are part of the internet. Unlike those of
+  /// `reach_blocks`, they do not open the cluster's own addresses.
+  std::vector<std::string> internet_blocks = {}, internet_blocks6 = {};
+
+  /// Whether the resolver refuses all names but `reach_names`.
+  bool RestrictsNames() const { return restricted && !reaches_internet; }
   auto operator<=>(const WantedNetwork&) const = default;
 };
 
@@ -105,7 +119,7 @@ struct WantedEgress {
   bool masquerade = false;                        ///< whether to use this host's address as source
   std::optional<IpAddress> publish_address = {};  ///< see WantedNetwork
   bool has_neighbours = true;  ///< false: each address of `nic` is alone in its netblock
-  bool has_ipv6 = false;       ///< whether IPv6 can leave by `nic`
+  std::optional<Ipv6Address> address6 = {};  ///< none: IPv6 cannot leave by `nic`
   auto operator<=>(const WantedEgress&) const = default;
 };
 

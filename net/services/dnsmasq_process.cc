@@ -36,7 +36,7 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
       fmt::format("--servers-file={}", folder.LocalNamesFile(network.uuid).string())};
   // Only an answer from outside opens its addresses, and a node that takes over has seen none. So
   // nobody may cache them.
-  if (network.restricted)
+  if (network.RestrictsNames())
     words.insert(words.end(), {"--cache-size=0", "--max-ttl=1", "--log-queries"});
   return words;
 }
@@ -71,7 +71,8 @@ Result<DnsmasqProcess> StartDnsmasq(const std::string& program, const ServicesFo
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
   int ends[2] = {-1, -1};
-  if (network.restricted && ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+  if (network.RestrictsNames() &&
+      ::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     return FailErrno("make", "a socket");
   FileDescriptor ours(ends[0]);
   const FileDescriptor theirs(ends[1]);

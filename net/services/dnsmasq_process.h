@@ -13,7 +13,7 @@ namespace sf::net {
 
 struct DnsmasqProcess {
   pid_t pid = 0;
-  FileDescriptor log;  ///< Only a restricted network has it. Each message is one line.
+  FileDescriptor log;  ///< Only one that refuses names has it. Each message is one line.
 };
 
 /// Starts `program` as the user of `network`, in its namespace, and with no leases. The process

@@ -31,7 +31,7 @@ std::optional<DhcpLease> ParseLease(const std::string& line,
 }  // namespace
 
 // A DUID-LL for Ethernet (RFC 8415, 11.4).
-std::string ServerDuid() { return fmt::format("00:03:00:01:{:02x}", fmt::join(kGatewayMac, ":")); }
+std::string ServerDuid() { return "00:03:00:01:" + GatewayMacText(); }
 
 std::string EmptyLeaseFile() { return fmt::format("duid {}\n", ServerDuid()); }
 

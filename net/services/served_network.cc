@@ -40,6 +40,9 @@ constexpr char kRoutedToLan[] = "routed, because the network node has no bridge 
 // Otherwise the gateway would take the routes that guests advertise.
 constexpr char kWithoutIpv6[] =
     "table ip6 guard { chain shut { type filter hook prerouting priority raw; policy drop; }; }";
+// A namespace inherits the host's forwarding. The rules of a gateway with NAT replace this table.
+constexpr char kWithoutForwarding[] =
+    "table inet shut { chain shut { type filter hook forward priority filter; policy drop; }; }";
 constexpr int kGatewayNotices = 3;
 constexpr BootTime kBetweenNotices = std::chrono::seconds(3);
 constexpr std::size_t kMostRefused = 100;
@@ -202,6 +205,7 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
   TRY(home.EnterNew());
 
   if (wanted.any_address || is_lan) TRY(TRY(Nftables::Open()).Run(kWithoutIpv6));
+  if (wanted.isolated) TRY(TRY(Nftables::Open()).Run(kWithoutForwarding));
   // The other end is created in this process's namespace. The socket still refers to the host's.
   const int leg =
       TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, spec.mtu, spec.mac)).index;
@@ -280,7 +284,7 @@ void ServedNetwork::Update(const ServicesFolder::Network& network) {
   const bool same_hosts = old.hosts == network.hosts && old.names == network.names &&
                           old.local_names == network.local_names;
   const bool same_conf =
-      old.conf == network.conf && old.wanted.restricted == network.wanted.restricted;
+      old.conf == network.conf && old.wanted.RestrictsNames() == network.wanted.RestrictsNames();
   if (dnsmasq_ == 0) return;
   if (!same_conf) {
     renewing_ = true;

@@ -22,6 +22,7 @@
 #include "node/base/uuid.h"
 #include "node/http/message.h"
 #include "node/http/status.h"
+#include "node/types/endpoints/revision.h"
 #include "node/types/error.h"
 
 namespace sf::api {
@@ -162,7 +163,8 @@ bool Router::StreamsBody(const http::Request& request) const {
 }
 
 Result<http::Response> Router::Dispatch(const http::Request& request, Routing& routing) const {
-  const std::vector<std::string> path = TRY(SplitPath(request.path));
+  std::vector<std::string> path = TRY(SplitPath(request.path));
+  if (!path.empty() && path.front() == endpoints::kRevision2) path.erase(path.begin());
   std::set<std::string_view> allowed;
   for (const auto& [route, segments, handler] : entries_) {
     const bool raw = route.endpoint.form == Form::kBytes;

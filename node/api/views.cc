@@ -80,6 +80,7 @@ InterfaceView View(const Interface& interface) {
           .model = interface.model,
           .floating = IfSet(interface.floating),
           .open_ports = IfSet(interface.open_ports),
+          .from = interface.floating_from,
           .published = interface.published,
           .state = FromName<InterfaceState>(interface.state).value_or(InterfaceState::kError),
           .metadata = interface.metadata,
@@ -166,6 +167,7 @@ NetworkView View(const Network& network) {
   view.reach = ReachView(network.reach);
   view.reachable = ReachView(network.Reachable());
   view.any_address = network.any_address;
+  view.isolated = IfSet(network.isolated);
   view.ipv6 = network.netblock6.has_value();
   if (network.netblock6) view.netblock6 = ToString(*network.netblock6);
   if (const auto& lan = network.lan) {

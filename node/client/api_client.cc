@@ -20,6 +20,7 @@
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/networks.h"
+#include "node/types/endpoints/revision.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
@@ -128,6 +129,7 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
 
   Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body),
                 options.needs_newer_node};
+  if (NeedsRevision2(body)) call.path = fmt::format("/{}{}", endpoints::kRevision2, call.path);
   if (endpoint.repeat == endpoints::Repeat::kWithKey)
     call.idempotency_key =
         options.idempotency_key.empty() ? MakeUuid() : std::string(options.idempotency_key);

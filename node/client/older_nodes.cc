@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/client/older_nodes.h"
 
+#include <algorithm>
+#include <array>
+
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/client/wait.h"
 #include "node/types/console_signs.h"
@@ -67,6 +71,22 @@ Shortage ShortageOf(const Error& refusal) {
 
 bool LacksEndpoint(int status, std::string_view message) {
   return status == 405 || (status == 404 && message == "path not found");
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): a request has only a few levels
+bool NeedsRevision2(const nlohmann::json& request) {
+  if (request.is_array()) return std::ranges::any_of(request, NeedsRevision2);
+  if (!request.is_object()) return false;
+  const auto is_internet = [](const nlohmann::json& entry) {
+    return entry.is_string() && Lowered(Trimmed(entry.get_ref<const std::string&>())) == "internet";
+  };
+  const auto field = [&request](const char* name) { return request.value(name, nlohmann::json()); };
+  if (field("isolated") == true || IsGiven(request, "from") ||
+      std::ranges::any_of(field("reach"), is_internet))
+    return true;
+  // Other fields, such as metadata, may have any keys.
+  constexpr std::array kParts = {"steps", "request", "instance", "network", "ports"};
+  return std::ranges::any_of(kParts, NeedsRevision2, field);
 }
 
 bool IsRefusalOfNames(const EventView& event) {

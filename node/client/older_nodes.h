@@ -24,6 +24,10 @@ Shortage ShortageOf(const Error& refusal);
 /// Returns whether a call has failed because the node does not have its endpoint.
 bool LacksEndpoint(int status, std::string_view message);
 
+/// Returns whether the body of a request has `isolated`, `from` or `internet`, which an older node
+/// would ignore or misread. See endpoints::kRevision2.
+bool NeedsRevision2(const nlohmann::json& request);
+
 /// Returns whether `event` lists names that a network may not reach.
 bool IsRefusalOfNames(const EventView& event);
 

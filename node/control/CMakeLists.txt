@@ -36,6 +36,7 @@ sf_library(sf_control
   networks/network_edits.cc
   networks/network_request.cc
   networks/networks.cc
+  networks/port_requests.cc
   nodes/nodes.cc
   networks/lans.cc
   instances/earlier_guest.cc

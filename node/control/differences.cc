@@ -87,9 +87,9 @@ Exposure ExposureOf(const std::vector<InterfaceSpec>& interfaces) {
   for (std::size_t i = 0; i < interfaces.size(); ++i) {
     if (interfaces[i].floating) exposure.floating.push_back(i);
     auto published = interfaces[i].published;
-    std::ranges::sort(published, {}, &PublishedPort::port);
-    for (const PublishedPort& port : published) {
-      exposure.ports.push_back(ToApi(port));
+    std::ranges::sort(published, {}, &PortSpec::port);
+    for (const PortSpec& port : published) {
+      exposure.ports.push_back(ToApi(port.InPlaceOf({})));
       exposure.ports.back()["interface"] = i;
     }
   }
@@ -116,6 +116,10 @@ void CompareInterfaces(const std::vector<InterfaceSpec>& is,
   for (std::size_t i = 0; i < std::min(is.size(), wanted.size()); ++i) {
     if (wanted[i].open_ports)
       NoteDifference(differences, {"open_ports", open(is[i]), open(wanted[i]), true});
+    if (const auto& from = wanted[i].floating_from) {
+      NoteDifference(differences, {"from", SourcesInWords(is[i].floating_from.value_or(Sources())),
+                                   SourcesInWords(*from), true});
+    }
   }
 }
 
@@ -123,18 +127,7 @@ void CompareInterfaces(const std::vector<InterfaceSpec>& is,
 
 Instance AsRequested(Instance instance) {
   instance.spec.interfaces.clear();
-  for (const Interface& nic : instance.interfaces) {
-    InterfaceSpec& spec = instance.spec.interfaces.emplace_back();
-    spec.network_name = nic.network.value;
-    spec.network = nic.network;
-    spec.with_address = !nic.ipv4.empty();
-    spec.address = nic.ipv4;
-    spec.mac = nic.mac;
-    spec.model = nic.model;
-    spec.floating = !nic.floating.empty();
-    if (!nic.open_ports.empty()) spec.open_ports = nic.open_ports;
-    spec.published = nic.published;
-  }
+  for (const Interface& nic : instance.interfaces) instance.spec.interfaces.push_back(SpecOf(nic));
   return instance;
 }
 
@@ -148,7 +141,9 @@ std::vector<Difference> Compare(const Instance& is, const Instance& wanted, Imag
     NoteDifference(differences, {field.key(), field.value(), after[field.key()], false});
   if (!HaveSameDisks(is, wanted, names))
     differences.push_back({"disk", ToApi(is.spec.disks), ToApi(wanted.spec.disks), false});
-  CompareInterfaces(is.spec.interfaces, wanted.spec.interfaces, differences);
+  std::vector<InterfaceSpec> interfaces = wanted.spec.interfaces;
+  KeepPortSources(is.interfaces, interfaces);
+  CompareInterfaces(is.spec.interfaces, interfaces, differences);
   NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
   NoteDifference(differences, {"lease", is.leased, wanted.leased, true});
 

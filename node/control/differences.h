@@ -20,8 +20,8 @@ enum class ImageNames : std::uint8_t { kSameWordsSameImage, kFollowed };
 Instance AsRequested(Instance instance);
 
 /// Returns the fields in which `is` differs from `wanted`. `is` comes from AsRequested(), and the
-/// networks of `wanted` were looked up. An address, a MAC address or a list of open ports that
-/// `wanted` does not name is no difference. Names and states are not compared.
+/// networks of `wanted` were looked up. An address, a MAC address or a list of open ports or
+/// sources that `wanted` does not name is no difference. Names and states are not compared.
 std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names);
 
 /// Returns whether any of the fields cannot be changed in place.

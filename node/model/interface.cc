@@ -5,11 +5,51 @@
 #include <cctype>
 
 namespace sf {
+namespace {
+
+/// If the port is not in `network`, a limit that it has in any other one counts.
+std::optional<Sources> SourcesOf(const std::vector<Interface>& interfaces, const NetworkId& network,
+                                 int number) {
+  std::optional<Sources> elsewhere;
+  for (const Interface& nic : interfaces) {
+    const auto port = std::ranges::find(nic.published, number, &PublishedPort::port);
+    if (port == nic.published.end()) continue;
+    if (nic.network == network) return SpecOf(*port).from;
+    if (!elsewhere) elsewhere = SpecOf(*port).from;
+  }
+  return elsewhere;
+}
+
+}  // namespace
+
+PublishedPort PortSpec::InPlaceOf(const std::vector<PublishedPort>& present) const {
+  const auto old = std::ranges::find(present, port, &PublishedPort::port);
+  return {port, to, is_public, from.value_or(old == present.end() ? Sources() : old->from)};
+}
+
+PortSpec SpecOf(const PublishedPort& port) {
+  return {port.port, port.to, port.is_public,
+          port.from.empty() ? std::nullopt : std::optional(port.from)};
+}
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
   if (!interface.netblock6) return std::nullopt;
   const auto ipv4 = IpAddress::Parse(interface.ipv4);
   return ipv4 ? std::optional(interface.netblock6->AddressOf(*ipv4)) : std::nullopt;
+}
+
+InterfaceSpec SpecOf(const Interface& interface) {
+  InterfaceSpec spec{.network_name = interface.network.value,
+                     .network = interface.network,
+                     .with_address = !interface.ipv4.empty(),
+                     .address = interface.ipv4,
+                     .mac = interface.mac,
+                     .model = interface.model,
+                     .floating = !interface.floating.empty()};
+  if (!interface.open_ports.empty()) spec.open_ports = interface.open_ports;
+  if (!interface.floating_from.empty()) spec.floating_from = interface.floating_from;
+  for (const PublishedPort& port : interface.published) spec.published.push_back(SpecOf(port));
+  return spec;
 }
 
 std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
@@ -30,6 +70,14 @@ std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
     }
   }
   return matches;
+}
+
+void KeepPortSources(const std::vector<Interface>& old, std::vector<InterfaceSpec>& wanted) {
+  for (InterfaceSpec& nic : wanted) {
+    for (PortSpec& port : nic.published) {
+      if (!port.from) port.from = SourcesOf(old, nic.network, port.port);
+    }
+  }
 }
 
 std::string CanonicalMac(std::string_view text) {

@@ -15,6 +15,26 @@
 
 namespace sf {
 
+/// An owner's request for a published port.
+struct PortSpec {
+  int port = 0;
+  int to = 0;
+  bool is_public = false;
+  std::optional<Sources> from = {};  ///< unset: as they are, or else all
+
+  /// Whether `other` differs at most in its sources.
+  bool Forwards(const PublishedPort& other) const {
+    return port == other.port && to == other.to && is_public == other.is_public;
+  }
+  /// Returns the port as it will be, in place of the one of `present` with the same number.
+  PublishedPort InPlaceOf(const std::vector<PublishedPort>& present) const;
+
+  bool operator==(const PortSpec&) const = default;
+};
+
+/// Returns the request for a port that exists. It lifts no limit that the port gets meanwhile.
+PortSpec SpecOf(const PublishedPort& port);
+
 /// An owner's request for one interface of an instance, as checked by the API.
 struct InterfaceSpec {
   std::string network_name;  ///< a name or a UUID, as requested
@@ -25,7 +45,8 @@ struct InterfaceSpec {
   std::string model = "virtio";
   bool floating = false;
   std::optional<std::vector<int>> open_ports = {};  ///< unset: as they are, or else all
-  std::vector<PublishedPort> published = {};        ///< set after the lookup
+  std::vector<PortSpec> published = {};             ///< set after the lookup
+  std::optional<Sources> floating_from = {};        ///< unset: as they are, or else all
 };
 
 /// A NIC of an instance in one network. It is created with its instance or added later, and deleted
@@ -45,14 +66,22 @@ struct Interface {
   std::vector<PublishedPort> published = {};
   std::vector<int> open_ports = {};            ///< of its floating address; empty: all
   std::optional<Ipv6Netblock> netblock6 = {};  ///< of its network
+  Sources floating_from = {};
 };
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface);
+
+/// Returns the request for an interface that exists.
+InterfaceSpec SpecOf(const Interface& interface);
 
 /// For each of the `wanted` interfaces of a successor, the one in `old` whose addresses it keeps,
 /// or null. That one is in the same network.
 std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
                                               const std::vector<InterfaceSpec>& wanted);
+
+/// Gives each of the `wanted` ports that names no sources those that it has in `old`, so that they
+/// survive if it is published anew, even in another network.
+void KeepPortSources(const std::vector<Interface>& old, std::vector<InterfaceSpec>& wanted);
 
 /// Converts `text` to the stored form, lower case with colons. Empty if it is not the MAC address
 /// of a single station.

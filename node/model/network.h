@@ -54,6 +54,7 @@ struct Network {
   /// Only a network with IPv6 has one. NetworkStore::Create() chooses the value.
   std::optional<Ipv6Netblock> netblock6 = {};
   std::optional<Lan> lan = {};  ///< If it is set, the network has no mesh and no gateway.
+  bool isolated = false;        ///< Its guests get frames only from the gateway. It never changes.
 
   /// The gateway enforces this list. A network without NAT has no way out, and so no list.
   Reach Reachable() const { return provide_nat ? Narrowed(reach, namespace_reach) : Reach(); }

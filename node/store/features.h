@@ -55,5 +55,7 @@ inline constexpr int kInlineSchema = 46;
 inline constexpr int kLanAnyAddressSchema = 47;
 /// Namespaces with a budget and children.
 inline constexpr int kDelegationSchema = 48;
+/// Isolated networks, the sources of ports and floating addresses, and internet in a reach.
+inline constexpr int kIsolationSchema = 49;
 
 }  // namespace sf::store

@@ -66,6 +66,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("port", port.port);
   field("to", port.to);
   field("public", port.is_public);
+  field("from", port.from);
 }
 
 void ListFields(Interface& nic, auto field) {
@@ -80,10 +81,11 @@ void ListFields(Interface& nic, auto field) {
   field("state", nic.state);
   field("metadata", nic.metadata);
   field("version", nic.version);
-  field("published", nic.published);
+  field("published", nic.published, "IF(LOCATE('|', f.published), f.published_from, f.published)");
   field("open_ports", nic.open_ports);
   field("netblock6", nic.netblock6,
         "(SELECT w.netblock6 FROM networks w WHERE w.uuid = f.network_uuid)");
+  field("floating_from", nic.floating_from);
 }
 
 void ListFields(InstanceDisk& disk, auto field) {
@@ -178,6 +180,7 @@ void ListFields(Network& network, auto field) {
   field("any_address", network.any_address);
   field("netblock6", network.netblock6);
   field("lan", network.lan);
+  field("isolated", network.isolated);
 }
 
 void ListFields(Group& group, auto field) {
@@ -192,7 +195,8 @@ void ListFields(Group& group, auto field) {
   field("ready_by", group.ready_by);
   field("completed", group.completed);
   field("surge", group.surge);
-  field("published", group.published);
+  field("published", group.published,
+        "IF(LOCATE('|', g.published), g.published_from, g.published)");
   field("problem", group.problem);
   field("metadata", group.metadata);
   field("created_at", group.created_at);

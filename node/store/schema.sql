@@ -273,7 +273,7 @@ CREATE TABLE instance_disks (
   KEY by_artifact (artifact_uuid)
 );
 
--- Steps: 021 026 037
+-- Steps: 021 026 037 049
 CREATE TABLE instance_groups (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -292,6 +292,7 @@ CREATE TABLE instance_groups (
   ready_by VARCHAR(8) NOT NULL DEFAULT '',
   port_network VARCHAR(36) NOT NULL DEFAULT '',
   named_in_full TEXT DEFAULT NULL,
+  published_from MEDIUMTEXT DEFAULT NULL,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_name (namespace,name),
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
@@ -354,7 +355,7 @@ CREATE TABLE instances (
   KEY by_disks_from (disks_from)
 );
 
--- Steps: 004 006 020 026
+-- Steps: 004 006 020 026 049
 CREATE TABLE interfaces (
   uuid CHAR(36) NOT NULL,
   network_uuid CHAR(36) NOT NULL,
@@ -373,6 +374,8 @@ CREATE TABLE interfaces (
   published VARCHAR(512) NOT NULL DEFAULT '',
   open_ports VARCHAR(255) NOT NULL DEFAULT '',
   floats_for_group TINYINT NOT NULL DEFAULT 0,
+  floating_from TEXT DEFAULT NULL,
+  published_from MEDIUMTEXT DEFAULT NULL,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_mac (network_uuid,mac,live),
   KEY by_instance (instance_uuid,position),
@@ -486,7 +489,7 @@ CREATE TABLE namespaces (
   KEY by_change (changed_at)
 );
 
--- Steps: 004 006 011 016 031 039 043
+-- Steps: 004 006 011 016 031 039 043 049
 CREATE TABLE networks (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(255) NOT NULL,
@@ -508,6 +511,7 @@ CREATE TABLE networks (
   any_address TINYINT NOT NULL DEFAULT 0,
   netblock6 VARCHAR(43) DEFAULT NULL,
   lan VARCHAR(255) DEFAULT NULL,
+  isolated TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_vni (vni),
   KEY by_name (namespace,name),

@@ -6,5 +6,6 @@ sf_library(sf_types
   instance.cc
   json_fields.cc
   login.cc
-  reach.cc)
+  reach.cc
+  sources.cc)
 target_link_libraries(sf_types PUBLIC sf_common)

@@ -12,6 +12,7 @@
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/metadata.h"
+#include "node/types/sources.h"
 
 namespace sf {
 
@@ -45,6 +46,7 @@ struct InterfaceCreate {
   std::string model = "virtio";
   bool floating = false;
   std::optional<std::vector<int>> open_ports = {};
+  nlohmann::json from = {};  ///< of its floating address
 };
 
 void ListApiFields(InterfaceCreate& nic, auto field) {
@@ -65,6 +67,7 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
          .least = 1,
          .most = kLastPort,
          .most_entries = kMaxPorts});
+  field("from", nic.from, kSourcesRules, SourcesShape());
 }
 
 /// A published port is a port on the outside of the network's gateway. It leads to a port of the
@@ -76,6 +79,7 @@ struct PublishedPort {
   int port = 0;
   int to = 0;
   bool is_public = false;
+  Sources from = {};
 
   bool operator==(const PublishedPort&) const = default;
 };
@@ -85,6 +89,7 @@ void ListApiFields(PublishedPort& port, auto field) {
   field("to", port.to, {.about = "The port on the instance"});
   field("public", port.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
+  field("from", port.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
 }
 
 /// Tells where a node answers public ports.
@@ -108,8 +113,7 @@ struct PortCreate {
   int port = 0;
   std::optional<int> to = {};
   bool is_public = false;
-
-  PublishedPort published() const { return {port, to.value_or(port), is_public}; }
+  nlohmann::json from = {};
 };
 
 void ListApiFields(PortCreate& port, auto field) {
@@ -119,6 +123,7 @@ void ListApiFields(PortCreate& port, auto field) {
         {.about = "The port on the instance; default: the same", .least = 1, .most = kLastPort});
   field("public", port.is_public,
         {.about = "Have each node forward it from its own address", .omitted_if_unset = true});
+  field("from", port.from, kSourcesRules, SourcesShape());
 }
 
 struct InstancePortCreate : PortCreate {
@@ -152,6 +157,7 @@ struct InterfaceView {
   std::string model;
   std::optional<std::string> floating;
   std::optional<std::vector<int>> open_ports;
+  Sources from = {};
   std::vector<PublishedPort> published;
   InterfaceState state = InterfaceState::kInitial;
   nlohmann::json metadata = nlohmann::json::object();
@@ -170,6 +176,9 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});
   field("open_ports", nic.open_ports,
         {.about = "The open ports of the floating address; null: all"});
+  field("from", nic.from,
+        {.about = "Only these netblocks may connect to the floating address",
+         .omitted_if_unset = true});
   field("published", nic.published, {});
   field("state", nic.state, {});
   field("metadata", nic.metadata, {}, DescribedAs<MetadataView>());

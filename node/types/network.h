@@ -50,6 +50,7 @@ struct NetworkSettings {
   bool provide_dns = false;
   nlohmann::json reach;
   bool any_address = false;
+  std::optional<bool> isolated;
   bool ipv6 = false;
   std::optional<std::string> bridge;
   std::optional<std::string> range;
@@ -73,10 +74,14 @@ void ListApiFields(NetworkSettings& network, auto field) {
   field("provide_dns", network.provide_dns,
         {.about = "Enabled automatically by DNS records or a reach list"});
   field("reach", network.reach,
-        {.about = "External netblocks and names that guests may reach; null: everything"},
+        {.about =
+             "External netblocks and names that guests may reach, or internet; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("any_address", network.any_address,
         {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
+  field("isolated", network.isolated,
+        {.about = "Guests cannot reach each other. Default: unchanged, or else false",
+         .omitted_if_unset = true});
   field("ipv6", network.ipv6,
         {.about = "Guests get a private IPv6 address, too", .omitted_if_unset = true});
   field("bridge", network.bridge,

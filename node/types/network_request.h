@@ -41,7 +41,7 @@ struct ReachRequest {
 
 void ListApiFields(ReachRequest& request, auto field) {
   field("reach", request.reach,
-        {.about = "Netblocks, and names including their subdomains; null: everything",
+        {.about = "Netblocks, names including their subdomains, and internet; null: everything",
          .required = true,
          .keeps_null = true},
         DescribedAs<std::optional<std::vector<std::string>>>());

@@ -49,6 +49,7 @@ struct PortView {
   int to = 0;
   bool is_public = false;
   std::optional<std::vector<PublicAddress>> public_addresses = {};
+  Sources from = {};
 };
 
 void ListApiFields(PortView& view, auto field) {
@@ -58,6 +59,7 @@ void ListApiFields(PortView& view, auto field) {
   field("public", view.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
   field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
+  field("from", view.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
 }
 
 struct InstancePortView : PortView {
@@ -81,6 +83,7 @@ struct FloatRequest {
   static constexpr std::string_view kExample = R"({"ports": "all"})";
 
   nlohmann::json ports = {};
+  nlohmann::json from = {};
 };
 
 void ListApiFields(FloatRequest& request, auto field) {
@@ -88,6 +91,7 @@ void ListApiFields(FloatRequest& request, auto field) {
         {.about = "Only these ports accept connections, over TCP and UDP; all: every port. "
                   "Default: unchanged, or all."},
         DescribedAs<std::variant<std::vector<int>, std::string>>());
+  field("from", request.from, kSourcesRules, SourcesShape());
 }
 
 }  // namespace sf

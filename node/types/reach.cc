@@ -9,14 +9,18 @@
 #include "node/base/host_name.h"
 #include "node/base/ipv6.h"
 #include "node/base/netblock.h"
+#include "node/base/reserved_netblocks.h"
 #include "node/base/text.h"
 
 namespace sf {
 namespace {
 
 constexpr std::size_t kMostEntries = 200;
+constexpr const char* kInternetWord = "internet";
 
+/// kInternet covers no netblock here, because one beside it may open the cluster's own addresses.
 bool Covers(const std::string& wide, const std::string& narrow) {
+  if (wide == kInternet) return !IsNetblockEntry(narrow);
   if (IsIpv6Entry(wide) || IsIpv6Entry(narrow)) {
     const auto outer = Ipv6Netblock::Parse(wide), inner = Ipv6Netblock::Parse(narrow);
     return outer && inner && outer->prefix_length <= inner->prefix_length &&
@@ -25,6 +29,14 @@ bool Covers(const std::string& wide, const std::string& narrow) {
   const auto outer = Netblock::Parse(wide), inner = Netblock::Parse(narrow);
   if (!outer && !inner) return narrow == wide || narrow.ends_with('.' + wide);
   return outer && inner && outer->Overlaps(*inner) && outer->size() >= inner->size();
+}
+
+bool IsPartOfInternet(const std::string& entry) {
+  const auto overlaps = [&entry](const std::string& block) {
+    return Covers(block, entry) || Covers(entry, block);
+  };
+  return IsNetblockEntry(entry) && std::ranges::none_of(kNotInternet, overlaps) &&
+         std::ranges::none_of(kNotInternet6, overlaps);
 }
 
 /// Leaves out the entries that others include.
@@ -49,6 +61,10 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
   std::set<std::string> entries;
   for (const std::string typed : list) {
     std::string entry = Lowered(Trimmed(typed));
+    if (entry == kInternetWord) {
+      entries.insert(kInternet);
+      continue;
+    }
     if (entry.starts_with("*.")) entry.erase(0, 2);
     if (entry.ends_with('.')) entry.pop_back();
     if (entry == "all")
@@ -80,9 +96,16 @@ nlohmann::json ReachOfWords(std::string text) {
 
 bool IsIpv6Entry(const std::string& entry) { return entry.find(':') != std::string::npos; }
 
+bool IsNetblockEntry(const std::string& entry) { return entry.find('/') != std::string::npos; }
+
 nlohmann::json ReachView(const Reach& reach) {
   if (reach.empty()) return nullptr;
-  return reach.front() == kNoReach ? Reach() : reach;
+  Reach shown = reach.front() == kNoReach ? Reach() : reach;
+  for (std::string& entry : shown) {
+    if (entry == kInternetWord) entry += '.';
+    if (entry == kInternet) entry = kInternetWord;
+  }
+  return shown;
 }
 
 Reach Narrowed(const Reach& one, const Reach& other) {
@@ -93,7 +116,17 @@ Reach Narrowed(const Reach& one, const Reach& other) {
       if (Covers(a, b) || Covers(b, a)) both.insert(Covers(a, b) ? b : a);
     }
   }
+  const bool one_has_internet = std::ranges::count(one, kInternet) > 0;
+  const bool other_has_internet = std::ranges::count(other, kInternet) > 0;
+  if (one_has_internet != other_has_internet)
+    std::ranges::copy_if(one_has_internet ? other : one, std::inserter(both, both.end()),
+                         IsPartOfInternet);
   return Shortest(both);
+}
+
+Reach WithoutInternet(Reach reach) {
+  if (std::erase(reach, kInternet) > 0 && reach.empty()) return {kNoReach};
+  return reach;
 }
 
 }  // namespace sf

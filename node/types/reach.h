@@ -13,6 +13,10 @@ namespace sf {
 /// An empty list allows everything. A list that allows nothing has the one entry kNoReach.
 using Reach = std::vector<std::string>;
 inline constexpr const char* kNoReach = "-";
+/// The entry "internet" allows all names, and all addresses that a name may have. It is stored so,
+/// because the plain word is a host name in the lists of older releases. That name is "internet."
+/// in requests and answers.
+inline constexpr const char* kInternet = "@internet";
 
 /// Reads null or a list of texts, and puts it in order. kInvalid names the entry.
 Result<Reach> ParseReach(const nlohmann::json& list);
@@ -22,10 +26,17 @@ nlohmann::json ReachOfWords(std::string text);
 /// Whether this entry of a Reach is an IPv6 netblock.
 bool IsIpv6Entry(const std::string& entry);
 
+/// Whether this entry is a netblock of either family.
+bool IsNetblockEntry(const std::string& entry);
+
 /// Returns null if everything is allowed.
 nlohmann::json ReachView(const Reach& reach);
 
-/// Returns the destinations that both lists allow. A netblock never includes a name.
+/// Returns the destinations that both lists allow. A netblock never includes a name. kInternet
+/// includes each netblock that has no private address.
 Reach Narrowed(const Reach& one, const Reach& other);
+
+/// Returns what the list allows by its other entries.
+Reach WithoutInternet(Reach reach);
 
 }  // namespace sf

@@ -12,7 +12,7 @@ import { imageOf, sizeOf } from "./instances.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { checkFields, checkInWords, checkRoom, chosenCheck } from "./members.js";
 import { metadataOf } from "./metadata.js";
-import { portLink, publish } from "./ports.js";
+import { portLink, publish, sourcesAction } from "./ports.js";
 import { readSize, sizeField } from "./sizes.js";
 
 function reachedAt(group, port) {
@@ -82,6 +82,7 @@ export function showGroup(place, tools, ref) {
 
 function details(group, { act }) {
   const ports = group.published.map((one) => h("span", { class: "line" }, reachedAt(group, one), ` to ${one.to} `,
+    one.from && `only from ${one.from.join(", ")} `, sourcesAction(path("groups", group.uuid, "ports"), one, tools),
     action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", one.port)), `Closed port ${one.port}`),
       { class: "quiet", "aria-label": `Close port ${one.port}` })));
   return h("section", { class: "card" }, h("h2", null, "Details"),

@@ -28,7 +28,8 @@ export function interfacesOf(instance, networks, tools) {
       ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
       ["Floating address", (nic) =>
-        [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],
+        [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`),
+          nic.from && h("span", { class: "line" }, `only from ${nic.from.join(", ")}`)]],
       ["", (nic) => nic.ipv4 && !isOnLan(nic, networks) && h("span", { class: "actions" },
         action(nic.floating ? "Remove floating address" : "Add floating address", () => float(nic), { class: "quiet" }),
         nic.floating && action("Open ports", () => openPorts(nic, tools), { class: "quiet" }))],

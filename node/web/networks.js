@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Virtual networks, and who has which address in them.
 
-import { call, get, getAll, path } from "./api.js";
+import { call, get, getAll, path, strictly } from "./api.js";
 import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
@@ -55,11 +55,13 @@ async function createNetwork({ changed }) {
     tick("DNS resolves guest names", "provide_dns", false),
     tick("Guests get an IPv6 address, too", "ipv6", false),
     tick("Guests may use any address among themselves", "any_address", false),
+    tick("Isolated: guests cannot reach each other", "isolated", false),
     reachField(null),
-  ], "Create", ({ elements }) => call("POST", "/networks", {
+  ], "Create", ({ elements }) => call("POST", strictly("/networks", elements.isolated.checked || hasInternet(elements)), {
     name: elements.name.value, netblock: elements.netblock.value.trim() || "auto",
     provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked, ipv6: elements.ipv6.checked,
     provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
+    isolated: elements.isolated.checked || undefined,
   }));
   if (done) changed("Creating the network");
 }
@@ -88,16 +90,19 @@ async function createLan({ changed }) {
 
 const reachField = (list) =>
   field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
-  "Comma-separated domain names and subnets, or none");
+  "Comma-separated domain names, subnets and the word internet, or none");
 
 function reachOf({ reach }) {
   const words = reach.value.split(/[\s,]+/).filter(Boolean);
   return words.length ? words.filter((word) => word !== "none") : null;
 }
 
+const hasInternet = (elements) => reachOf(elements)?.some((word) => word.toLowerCase() === "internet") ?? false;
+
 function menuItems(network, tools) {
   const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
-    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
+    ({ elements }) => call("PUT", strictly(path("networks", network.uuid, "reach"), hasInternet(elements)),
+      { reach: reachOf(elements) })) &&
       tools.changed(`Updated the reach of ${fullName(network)}`);
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
@@ -121,6 +126,7 @@ export function showNetwork(place, tools, ref) {
         ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
         ["Addresses of guests", network.range ? h("span", { class: "line" }, network.range, network.any_address && ", or any from the LAN")
           : network.any_address ? "any" : null],
+        ["Isolated", network.isolated ? "guests cannot reach each other" : null],
         ["Namespace", network.namespace], ["VXLAN", network.bridge ? null : network.vxid]]),
       h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
     morph(notes, metadataOf(tools, ["networks", network.uuid], network));

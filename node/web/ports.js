@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The ports by which others reach an instance.
 
-import { call, get, path } from "./api.js";
+import { call, get, path, strictly } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { copyButton, field, h, loading, morph, table, tick } from "./dom.js";
@@ -12,6 +12,10 @@ const HTTPS_PORTS = [443, 8443];
 const NO_WEB_PORTS = [22, 25, 53, 143, 465, 587, 993, 3306, 3389, 5432, 5900, 6379];
 
 const withPort = (address, port) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`);
+
+const sourcesField = (sources) => field("Allowed sources", "from", { autocomplete: "off", value: sources?.join(", "), placeholder: "all" },
+  "Allow incoming connections only from these addresses and subnets, for example 203.0.113.0/24");
+const restricted = (at) => at.replace(/ports$/, "restricted-ports");
 
 /** Shows where a published port is reached. It is a link, unless a browser is known to be of no use there. */
 export function portLink(address, { port, to }) {
@@ -34,34 +38,48 @@ export function publishedPortsOf(tools, ref) {
           copyButton("Copy", withPort(address, one.port),
             { class: "quiet", "aria-label": `Copy ${withPort(address, one.port)}` })))],
       ["Forwards to port", (one) => one.to],
-      ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Closed port ${one.port}`),
-        { class: "quiet", "aria-label": `Close port ${one.port}` })],
+      ["Allowed sources", (one) => one.from?.join(", ") ?? "all"],
+      ["", (one) => h("span", { class: "actions" }, sourcesAction(at, one, tools),
+        action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Closed port ${one.port}`),
+          { class: "quiet", "aria-label": `Close port ${one.port}` }))],
     ], ports, (one) => `${one.interface_uuid} ${one.port}`, "A published port lets others reach a service on the instance.")),
   () => morph(section));
   return section;
+}
+
+/** A button that asks who may connect to a port that is published at this path. */
+export function sourcesAction(at, { port, from, network_uuid: network }, { changed }) {
+  const change = async () => await ask(`Who may connect to port ${port}`, sourcesField(from), "Save",
+    ({ elements }) => call("POST", restricted(at), { port, network, from: elements.from.value.trim() || "all" })) &&
+      changed(`Updated the sources of port ${port}`);
+  return action("Sources", change, { class: "quiet", "aria-label": `Sources of port ${port}` });
 }
 
 /** Asks for a port, and publishes it at this path. */
 export async function publish(at, { changed }) {
   const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "The port that clients connect to (TCP or UDP)"),
     field("Port of the instance", "to", PORT, "Leave empty to use the same port"),
-    tick("Public: each node forwards it from its own address", "public", false)];
+    tick("Public: each node forwards it from its own address", "public", false), sourcesField(null)];
   let port = 0;
   const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
     port = Number(elements.port.value);
-    const route = elements.public.checked ? at.replace(/ports$/, "public-ports") : at;
-    return call("POST", route, { port, to: Number(elements.to.value) || null });
+    const request = { port, to: Number(elements.to.value) || null };
+    const from = elements.from.value.trim();
+    if (from) return call("POST", restricted(at), { ...request, public: elements.public.checked, from });
+    return call("POST", elements.public.checked ? at.replace(/ports$/, "public-ports") : at, request);
   });
   if (done) changed(`Published port ${port}`);
 }
 
-/** Asks which ports are to be open at the floating address of `nic`. */
+/** Asks which ports are to be open at the floating address of `nic`, and to whom. */
 export async function openPorts(nic, { changed }) {
   const ports = field("Ports", "ports", { autocomplete: "off", autofocus: true, value: nic.open_ports?.join(", "), placeholder: "all" },
     "Allow incoming connections only on these ports, for example 22, 443");
-  const done = await ask(`Open ports of ${nic.floating}`, ports, "Save", ({ elements }) => {
+  const done = await ask(`Open ports of ${nic.floating}`, [ports, sourcesField(nic.from)], "Save", ({ elements }) => {
     const chosen = elements.ports.value.split(/[\s,]+/).filter(Boolean);
-    return call("POST", path("interfaces", nic.uuid, "float"), { ports: chosen.length > 0 ? chosen : "all" });
+    const from = elements.from.value.trim() || (nic.from && "all");
+    return call("POST", strictly(path("interfaces", nic.uuid, "float"), Boolean(from)),
+      { ports: chosen.length > 0 ? chosen : "all", from });
   });
   if (done) changed(`Updated the open ports of ${nic.floating}`);
 }

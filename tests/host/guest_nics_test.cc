@@ -201,6 +201,25 @@ void InNewMesh(const std::function<void()>& body) {
 
 }  // namespace
 
+TEST_CASE("GuestNics: an isolated NIC gets its second chain back, and leaves none", "[host]") {
+  InNewMesh([] {
+    const sf::Templates templates = sf::Templates::Load({}).value();
+    GuestNics nics(kCluster, templates);
+    std::array nic = {Nic(1, {Ip("10.1.0.10")})};
+    nic[0].isolated = true;
+    const std::string chain =
+        fmt::format("chain {} {}_to_guest", kTable, TapName(nic[0].interface));
+    const auto run = [](const std::string& command) { return Nftables::Open()->Run(command); };
+    REQUIRE(nics.Make(nic));
+    CHECK(nics.Read()->chains == std::set{TapName(nic[0].interface)});
+    REQUIRE(run("delete " + chain));
+    REQUIRE(nics.Keep(nic, nics.Read().value()));
+    CHECK(run("list " + chain));
+    REQUIRE(nics.Remove(nic[0].instance));
+    CHECK_FALSE(nics.Read()->table);
+  });
+}
+
 TEST_CASE("GuestNics: a guest can send only with its own addresses", "[host]") {
   InNewMesh([] {
     const GuestNic guest = Nic(1, {Ip("10.1.0.10"), Ip("192.168.20.7")});

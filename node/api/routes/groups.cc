@@ -9,6 +9,7 @@
 #include "node/base/number.h"
 #include "node/control/groups/groups.h"
 #include "node/control/groups/take.h"
+#include "node/control/networks/port_requests.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/error.h"
@@ -110,12 +111,22 @@ Result<InstanceView> Take(Context& api, const Call& call, const TakeRequest& req
   return View(TRY(control::TakeMember(api.control, TRY(Resolve(api, call)), request)));
 }
 
+Result<PortView> PublishAndDescribe(Context& api, const Call& call, const Group& group,
+                                    const PortSpec& port) {
+  const Network network = TRY(control::PublishGroupPort(api.control, group, port, call.warnings));
+  return ports::Describe(api, port.InPlaceOf(group.published), network);
+}
+
 template <bool kIsPublic>
 Result<PortView> Publish(Context& api, const Call& call, const PublishRequest& request) {
   const Group group = TRY(Resolve(api, call));
-  const PublishedPort port = TRY(ports::ReadPort(call, request, kIsPublic));
-  const Network network = TRY(control::PublishGroupPort(api.control, group, port));
-  return ports::Describe(api, port, network);
+  return PublishAndDescribe(api, call, group, TRY(ports::ReadPort(call, request, kIsPublic)));
+}
+
+Result<PortView> Restrict(Context& api, const Call& call, const PortCreate& request) {
+  const Group group = TRY(Resolve(api, call));
+  return PublishAndDescribe(api, call, group,
+                            TRY(control::ToChangeOfPort(request, group.published)));
 }
 
 Result<void> Unpublish(Context& api, const Call& call) {
@@ -148,6 +159,7 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kTakeMember, Take);
   table.AddDelegable(endpoints::kPublishGroupPort, Publish<false>);
   table.AddDelegable(endpoints::kPublishPublicGroupPort, Publish<true>);
+  table.AddDelegable(endpoints::kRestrictGroupPort, Restrict);
   table.AddDelegable(endpoints::kUnpublishGroupPort, Unpublish);
   table.Add(endpoints::kListGroupEvents, Events);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kGroupMetadata);

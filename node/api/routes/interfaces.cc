@@ -3,6 +3,7 @@
 #include "node/types/endpoints/interfaces.h"
 #include "node/api/resources.h"
 #include "node/control/networks/interfaces.h"
+#include "node/control/networks/port_requests.h"
 
 namespace sf::api::interfaces {
 namespace {
@@ -41,7 +42,11 @@ Result<InterfaceView> Show(Context& api, const Call& call) { return View(TRY(Res
 
 Result<void> Float(Context& api, const Call& call, const FloatRequest& request) {
   const auto ports = TRY(ReadPorts(request.ports));
-  return control::FloatInterface(api.control, TRY(Resolve(api, call)).uuid, ports);
+  const auto from = TRY(ParseSources(request.from, "from"));
+  const InterfaceId id = TRY(Resolve(api, call)).uuid;
+  const Interface floated = TRY(control::FloatInterface(api.control, id, ports, from));
+  control::WarnOfSources(api.control, floated.instance, call.warnings);
+  return {};
 }
 
 Result<void> Defloat(Context& api, const Call& call) {

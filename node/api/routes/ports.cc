@@ -3,6 +3,7 @@
 // network, at one address for the whole cluster, or at the address of each node.
 #include "node/api/resources.h"
 #include "node/control/networks/interfaces.h"
+#include "node/control/networks/port_requests.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/interfaces.h"
 
@@ -27,17 +28,31 @@ Result<std::vector<InstancePortView>> List(Context& api, const Call& call) {
   return ListOf(api, call, TRY(instances::Resolve(api, call)).interfaces);
 }
 
+/// Returns the answer for a port that this call has published at `interface`.
+Result<InstancePortView> DescribeChanged(Context& api, const Call& call, const Interface& interface,
+                                         int port) {
+  control::WarnOfSources(api.control, interface.instance, call.warnings);
+  for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
+    if (each.port == port) return each;
+  }
+  return Fail(Code::kConflict, "port {} was closed by a concurrent request", port);
+}
+
 template <bool kIsPublic>
 Result<InstancePortView> Publish(Context& api, const Call& call,
                                  const InstancePublishRequest& request) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  const PublishedPort port = TRY(ReadPort(call, request, kIsPublic));
+  const PortSpec port = TRY(ReadPort(call, request, kIsPublic));
   const Interface interface =
       TRY(control::PublishInstancePort(api.control, instance, port, request.network));
-  for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
-    if (each.port == port.port) return each;
-  }
-  return Fail(Code::kConflict, "port {} was closed by a concurrent request", port.port);
+  return DescribeChanged(api, call, interface, port.port);
+}
+
+Result<InstancePortView> Restrict(Context& api, const Call& call,
+                                  const InstancePortCreate& request) {
+  const Instance instance = TRY(instances::Resolve(api, call));
+  const Interface interface = TRY(control::RestrictInstancePort(api.control, instance, request));
+  return DescribeChanged(api, call, interface, request.port);
 }
 
 Result<void> Unpublish(Context& api, const Call& call) {
@@ -60,10 +75,12 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6) {
   return addresses;
 }
 
-Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, bool is_public) {
+Result<PortSpec> ReadPort(const Call& call, const PublishRequest& request, bool is_public) {
   if (TRY(ReadField<bool>(call.body, "public")) && !is_public)
     return WrongField("public", "requires the …/public-ports endpoint");
-  return PublishedPort{request.port, request.to.value_or(request.port), is_public};
+  if (IsGiven(call.body, "from"))
+    return WrongField("from", "requires the …/restricted-ports endpoint");
+  return PortSpec{request.port, request.to.value_or(request.port), is_public};
 }
 
 PortView Describe(Context& api, const PublishedPort& port, const Network& network) {
@@ -71,7 +88,8 @@ PortView Describe(Context& api, const PublishedPort& port, const Network& networ
       .address = api.publish_address ? ToString(*api.publish_address) : network.floating_gateway,
       .port = port.port,
       .to = port.to,
-      .is_public = port.is_public};
+      .is_public = port.is_public,
+      .from = port.from};
   if (!port.is_public) return view;
   const auto& addresses =
       view.public_addresses.emplace(PublicAddresses(api, network.netblock6.has_value()));
@@ -83,6 +101,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstancePorts, List);
   table.AddDelegable(endpoints::kPublishInstancePort, Publish<false>);
   table.AddDelegable(endpoints::kPublishPublicInstancePort, Publish<true>);
+  table.AddDelegable(endpoints::kRestrictInstancePort, Restrict);
   table.AddDelegable(endpoints::kUnpublishInstancePort, Unpublish);
 }
 

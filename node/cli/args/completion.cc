@@ -82,7 +82,8 @@ std::vector<std::string> GuestLocations(std::string_view last, const NamesAt& na
 /// The names of a noun's objects, if the parameter is called like the noun.
 std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& names_at) {
   const std::string key = parameter.Key();
-  const Noun* const noun = FindNoun(key == "floated" ? "network" : key == "from" ? "group" : key);
+  const bool is_group = parameter.ValueName() == "GROUP";
+  const Noun* const noun = FindNoun(key == "floated" ? "network" : is_group ? "group" : key);
   const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
   if (!is_image && (noun == nullptr || noun->names == nullptr)) return {};
   return PlainNames(names_at(is_image ? "image" : noun->name));

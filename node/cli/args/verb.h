@@ -176,7 +176,8 @@ Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& 
 Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                         std::string_view example);
 inline constexpr std::string_view kReachHelp =
-    "external names and netblocks that guests may reach, comma-separated; or all, or none";
+    "external names and netblocks that guests may reach, comma-separated; internet for all names "
+    "and public addresses; or all, or none";
 Parameter NamespaceFlag();
 Parameter ChildrenFlag();
 Parameter ConfirmFlag();

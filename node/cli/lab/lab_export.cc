@@ -20,8 +20,11 @@ namespace {
 
 using nlohmann::json;
 
+json RequestFor(const Sources& sources) { return sources.empty() ? json() : json(sources); }
+
 PortCreate RequestFor(const PublishedPort& port) {
-  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public};
+  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public,
+          RequestFor(port.from)};
 }
 
 /// The long form needs CPUs and memory even if they are the defaults.
@@ -65,7 +68,8 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
                                   .address = nic.ipv4.value_or(kNoAddress),
                                   .model = nic.model,
                                   .floating = nic.floating.has_value(),
-                                  .open_ports = nic.open_ports});
+                                  .open_ports = nic.open_ports,
+                                  .from = RequestFor(nic.from)});
     for (const PublishedPort& port : nic.published) {
       request.ports.push_back(
           {RequestFor(port), view.interfaces.size() > 1 ? std::optional(network) : std::nullopt});
@@ -116,7 +120,7 @@ std::vector<Entry> EntriesFor(const LabObjects& present,
 void ShortenPorts(json& owner) {
   if (!owner.contains("ports")) return;
   for (json& port : owner["ports"]) {
-    if (port.contains("network") || port.contains("public")) continue;
+    if (port.contains("network") || port.contains("public") || port.contains("from")) continue;
     port = port.contains("to") ? json(port["port"].dump() + ":" + port["to"].dump())
                                : json(port["port"]);
   }

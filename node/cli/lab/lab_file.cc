@@ -138,6 +138,14 @@ struct ShortForms {
     return {};
   }
 
+  /// An unset variable in a template must not leave a new port open.
+  Result<void> ExpandSources(const Pointer& at) const {
+    if (file.root.contains(at) && file.root[at].is_null())
+      return file.Mistake(at, "from is empty; to admit anybody, specify all");
+    (void)EntriesOf(at);
+    return {};
+  }
+
   Result<void> ExpandMachine(const Pointer& machine) const {
     (void)EntriesOf(machine / "devices");
     // "disk: 20G" is left to Checker, because its author may mean the size of the first disk.
@@ -148,7 +156,14 @@ struct ShortForms {
     for (const Pointer& at : EntriesOf(machine / "network")) {
       TRY(Rename(at, "name", "network_uuid"));
       TRY(ExpandWords(at / "open_ports", &OpenPortOfWord));
+      TRY(ExpandSources(at / "from"));
     }
+    return {};
+  }
+
+  Result<void> ExpandPorts(const Pointer& ports) const {
+    TRY(ExpandWords(ports, &PortRequest));
+    for (const Pointer& at : EntriesOf(ports)) TRY(ExpandSources(at / "from"));
     return {};
   }
 
@@ -161,11 +176,11 @@ struct ShortForms {
     }
     for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
       TRY(ExpandMachine(at));
-      TRY(ExpandWords(at / "ports", &PortRequest));
+      TRY(ExpandPorts(at / "ports"));
     }
     for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
       TRY(ExpandMachine(at / "instance"));
-      TRY(ExpandWords(at / "ports", &PortRequest));
+      TRY(ExpandPorts(at / "ports"));
     }
     return {};
   }

@@ -46,6 +46,7 @@ std::string ShowPort(const json& port) {
   std::string text = ShowAny(port["port"]);
   if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
   if (port.value("public", false)) text += " (public)";
+  if (port.contains("from")) text += " from " + Joined(port["from"], " ");
   const int interface = port.value("interface", 0);
   return interface == 0 ? text : fmt::format("{} on interface {}", text, interface);
 }
@@ -249,9 +250,10 @@ std::set<std::string> NamesIn(const Plan& plan, ObjectKind kind) {
 
 void AddPorts(const std::string& address, const std::vector<PublishedPort>& ports,
               std::vector<std::string>& facts) {
-  for (const auto& [port, to, is_public] : ports) {
+  for (const auto& [port, to, is_public, from] : ports) {
     facts.push_back(is_public ? fmt::format("port {} at port {} of every node", to, port)
                               : fmt::format("port {} at {}:{}", to, address, port));
+    if (!from.empty()) facts.back() += " from " + Joined(from, " ");
   }
 }
 

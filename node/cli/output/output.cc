@@ -102,6 +102,7 @@ std::string TextOf(const Cell& cell, Style style) {
     case Format::kActor: return Printable(ActorOf(OrEmpty<ActorView>(value)));
     case Format::kNodeState:
 
+    case Format::kOptional:
     case Format::kPlain: break;
   }
   return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
@@ -245,8 +246,21 @@ std::string RenderCells(const Cells& cells, Style style) {
   return style == Style::kSimple || rows.empty() ? simple : Aligned(rows);
 }
 
+std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects) {
+  std::erase_if(columns, [&objects](const Column& column) {
+    const auto lacks_it = [&](const json& one) { return ValueAt(one, column.field).is_null(); };
+    return column.format == Format::kOptional && std::ranges::all_of(objects, lacks_it);
+  });
+  return columns;
+}
+
+std::string RenderTable(const View& view, const json& objects, Style style) {
+  return RenderRows(RowsOf(ColumnsFor(view.columns, objects), objects, style), style);
+}
+
 std::string RenderRecord(const View& view, const json& object, Style style) {
-  std::string text = RenderCells(CellsOf(view.columns, object, style), style);
+  const auto columns = ColumnsFor(view.columns, json::array({object}));
+  std::string text = RenderCells(CellsOf(columns, object, style), style);
   for (const Part& part : view.parts) {
     const json objects = ValueAt(object, part.field);
     if (!objects.is_array() || objects.empty()) continue;
@@ -342,8 +356,7 @@ std::string Render(const View& view, Style style, const std::string& answer) {
     case View::Kind::kText: return style.columns > 0 ? WithoutTerminalQueries(answer) : answer;
     case View::Kind::kLines: return RenderLines(parsed);
     case View::Kind::kTable:
-      return RenderRows(RowsOf(view.columns, parsed.is_array() ? parsed : json::array(), style),
-                        style);
+      return RenderTable(view, parsed.is_array() ? parsed : json::array(), style);
     case View::Kind::kRecord: return parsed.is_object() ? RenderRecord(view, parsed, style) : "";
   }
   return "";

@@ -20,6 +20,7 @@ enum class Format {
   kBytes,      ///< "1.1 GiB"; for scripts, the number
   kAge,        ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
   kActor,      ///< who caused an event
+  kOptional,   ///< as kPlain, but left out if no object has the field, so that old scripts work
 };
 
 /// A field of an object: its title, and where it is in the answer.

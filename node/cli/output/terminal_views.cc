@@ -88,15 +88,30 @@ std::string StatusInWords(const InstanceView& instance) {
       ToString(StatusOf(instance.state, instance.power_state, instance.error_message.has_value())));
 }
 
+std::string OnlyFrom(const Sources& sources) {
+  return sources.empty() ? "" : fmt::format(" (only from {})", SourcesInWords(sources));
+}
+
+/// Describes the floating addresses that not everybody may use.
+std::string RestrictedAddresses(const InstanceView& instance) {
+  std::vector<std::string> addresses;
+  for (const InterfaceView& nic : instance.interfaces) {
+    if (nic.floating && !nic.from.empty()) addresses.push_back(*nic.floating + OnlyFrom(nic.from));
+  }
+  return WithCommas(addresses);
+}
+
 Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePortView>& ports) {
   std::vector<std::string> published;
   published.reserve(ports.size());
   for (const InstancePortView& port : ports)
-    published.push_back(fmt::format("{}:{} to {}", port.address, port.port, port.to));
+    published.push_back(
+        fmt::format("{}:{} to {}{}", port.address, port.port, port.to, OnlyFrom(port.from)));
   return {{"Name", instance.name},
           {"State", StatusInWords(instance)},
           {"Error", instance.error_message},
           {"Addresses", instance.interfaces, Format::kAddresses},
+          {"Floating address", RestrictedAddresses(instance)},
           {"Published ports", WithCommas(published)},
           {"Image", instance.disk_spec.empty() ? "" : ImageInWords(instance.disk_spec.front())},
           {"CPUs", instance.cpus},
@@ -156,7 +171,7 @@ Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
     const std::string place = port.is_public  ? "public port "
                               : group.address ? *group.address + ":"
                                               : "port ";
-    ports.push_back(fmt::format("{}{} to {}", place, port.port, port.to));
+    ports.push_back(fmt::format("{}{} to {}{}", place, port.port, port.to, OnlyFrom(port.from)));
   }
   return {{"Name", group.name},
           {"Ready", ready},
@@ -372,6 +387,7 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
         network.provide_nat || network.bridge ? ReachInWords(network.reachable) : "nothing"},
        {"Outside address", network.floating_gateway},
        {"Addresses", network.any_address ? "guests may use any" : ""},
+       {"Isolated", network.isolated == true ? "guests cannot reach each other" : ""},
        {"Namespace", network.name_space},
        {"VXLAN", network.bridge ? std::nullopt : std::optional(network.vxid)},
        {"UUID", network.uuid},

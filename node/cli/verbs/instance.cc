@@ -218,7 +218,8 @@ Result<InterfaceView> FindInterface(ApiClient& client, const Arguments& given, b
 }
 
 Result<Outcome> Float(ApiClient& client, const Arguments& given, Style style) {
-  const json request = TRY(OpenPortsRequest(given));
+  json request = TRY(OpenPortsRequest(given));
+  if (Has(given, "from")) request[KeyOf(&FloatRequest::from)] = All(given, "from");
   const bool changes = !request.empty() && FindInterface(client, given, /*floats=*/true);
   const std::string uuid = TRY(FindInterface(client, given, changes)).uuid;
   TRY(client.CallWithJson(endpoints::kFloatInterface, {uuid}, request));
@@ -238,7 +239,7 @@ Result<Outcome> Defloat(ApiClient& client, const Arguments& given, Style style) 
 std::vector<Verb> FloatVerbs() {
   Verb give = MakeVerb("float", endpoints::kFloatInterface,
                        "Assign a floating address to an instance, and print the address.",
-                       "float web1", Lines(), {kInstance, OpenPortsFlag()});
+                       "float web1", Lines(), {kInstance, OpenPortsFlag(), SourcesFlag()});
   give.run = &Float;
   Verb take = MakeVerb("defloat", endpoints::kDefloatInterface, "Release the floating address.",
                        "defloat web1", Nothing(), {kInstance});

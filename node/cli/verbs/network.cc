@@ -39,7 +39,8 @@ View NetworkRecord() {
                             {"Bridge", &NetworkView::bridge},
                             {"Range", &NetworkView::range},
                             {"Router", &NetworkView::router},
-                            {"Name server", &NetworkView::dns_server}}));
+                            {"Name server", &NetworkView::dns_server},
+                            {"Isolated", &NetworkView::isolated, Format::kOptional}}));
 }
 
 Result<json> NetworkRequest(const Arguments& given) {
@@ -140,6 +141,8 @@ std::vector<Parameter> NetworkParameters() {
       {"--dns", "provide DNS with the names of the instances", {}, Type::kSwitch},
       {"--ipv6", "give instances a private IPv6 address, too", &NetworkCreate::ipv6, Type::kSwitch},
       {"--reach LIST", kReachHelp, &NetworkCreate::reach, Type::kReach},
+      {"--isolated", "guests cannot reach each other; this cannot be changed later",
+       &NetworkCreate::isolated, Type::kSwitch},
       {"--any-address",
        "guests may use any address, MAC address and IPv6 among themselves, as for keepalived "
        "or Kubernetes; with --bridge, they may use addresses from the LAN's DHCP server",

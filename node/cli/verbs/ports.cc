@@ -2,6 +2,7 @@
 #include "node/cli/verbs/ports.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <sstream>
 #include <utility>
 
@@ -40,33 +41,52 @@ Part PublicAddressesPart() {
 static View PublishedView() {
   return Record({{"Address", &PortView::address},
                  {"Port", &PortView::port},
-                 {"Leads to port", &PortView::to}},
+                 {"Leads to port", &PortView::to},
+                 {"Open to", &PortView::from, Format::kOptional}},
                 {PublicAddressesPart()});
 }
 
-Verb PublishVerb(const endpoints::Operation& endpoint, const endpoints::Operation& public_endpoint,
-                 std::string_view help, std::string_view example,
+static Result<json> PublishRequestOf(const Arguments& given) {
+  json request = TRY(PortRequest(Text(given, "port")));
+  if (Has(given, "from") && Has(given, "public")) request["public"] = true;
+  return request;
+}
+
+Parameter SourcesFlag() {
+  return {
+      "--from LIST",
+      "admit only these addresses and netblocks, comma-separated; or all to admit anybody again",
+      &FloatRequest::from, Type::kMany};
+}
+
+Verb PublishVerb(const PublishEndpoints& publish, std::string_view help, std::string_view example,
                  std::vector<Parameter> parameters) {
   parameters.push_back(
       {"--public", "publish the port on each node's own address", {}, Type::kSwitch});
+  parameters.push_back(SourcesFlag());
   return {.name = "publish",
-          .calls = {Call{endpoint}, Call{public_endpoint}},
+          .calls = {Call{publish.plain}, Call{publish.with_public}, Call{publish.with_sources}},
           .help = help,
           .example = example,
           .view = PublishedView(),
           .parameters = std::move(parameters),
-          .body = [](const Arguments& given) { return PortRequest(Text(given, "port")); },
+          .body = &PublishRequestOf,
           .adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
-            verb.calls = {Has(given, "public") ? verb.calls.back() : verb.calls.front()};
+            enum : std::uint8_t { kPlain, kWithPublic, kWithSources };  // as in `calls`
+            const auto other = Has(given, "public") ? kWithPublic : kPlain;
+            verb.calls = {verb.calls.at(Has(given, "from") ? kWithSources : other)};
             return {};
           }};
 }
 
 std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
-  const std::vector<Column> columns = {
-      {"ADDRESS", &PortView::address}, {"PORT", &PortView::port}, {"TO", &PortView::to}};
-  return {PublishVerb(endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
+  const std::vector<Column> columns = {{"ADDRESS", &PortView::address},
+                                       {"PORT", &PortView::port},
+                                       {"TO", &PortView::to},
+                                       {"FROM", &PortView::from, Format::kOptional}};
+  return {PublishVerb({endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
+                       endpoints::kRestrictInstancePort},
                       "Publish a port of an instance, for TCP and UDP, and print its address.",
                       "publish web1 443:8443",
                       {instance,

@@ -10,12 +10,20 @@ namespace sf::cli {
 /// `sf instance publish`, `unpublish` and `ports`.
 std::vector<Verb> PortVerbs();
 
-/// `sf instance publish` or `sf group publish`. It adds --public to the `parameters`.
-Verb PublishVerb(const endpoints::Operation& endpoint, const endpoints::Operation& public_endpoint,
-                 std::string_view help, std::string_view example,
+struct PublishEndpoints {
+  endpoints::Operation plain;
+  endpoints::Operation with_public;
+  endpoints::Operation with_sources;
+};
+
+/// `sf instance publish` or `sf group publish`. It adds --public and --from to the `parameters`.
+Verb PublishVerb(const PublishEndpoints& publish, std::string_view help, std::string_view example,
                  std::vector<Parameter> parameters);
 /// The table of the addresses at which the nodes answer public ports.
 Part PublicAddressesPart();
+
+/// --from of the verbs that publish a port or give a floating address.
+Parameter SourcesFlag();
 
 /// --ports of the verbs that give a floating address.
 Parameter OpenPortsFlag();

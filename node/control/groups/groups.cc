@@ -21,6 +21,7 @@
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/port_requests.h"
 #include "node/types/codec.h"
 #include "node/types/group_request.h"
 #include "node/types/side_channels.h"
@@ -74,9 +75,11 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
                       group.ready);
   }
   for (const InterfaceSpec& spec : interfaces) {
-    if (spec.open_ports)
+    if (spec.open_ports || spec.floating_from) {
       return WrongField("instance.network",
-                        "has open_ports, which groups do not support; publish ports instead");
+                        "has {}, which groups do not support; publish ports instead",
+                        spec.open_ports ? "open_ports" : "from");
+    }
     if (group.keep + (group.surge ? 1 : 0) <= 1 || (spec.address.empty() && spec.mac.empty()))
       continue;
     return InField("instance.network",
@@ -132,15 +135,11 @@ Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
   TRY(MergeMemberFields(*long_form, wanted));
   group.wanted = std::move(wanted);
 
-  group.published.clear();
-  for (std::size_t i = 0; i < asked.ports.size(); ++i) {
-    const PortCreate& port = asked.ports[i];
-    if (std::ranges::count(group.published, port.published()) > 0) continue;
-    if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
-      return WrongField(fmt::format("ports[{}]", i), "repeats port {}", port.port);
-    }
-    group.published.push_back(port.published());
-  }
+  std::vector<PortSpec> ports;
+  for (std::size_t i = 0; i < asked.ports.size(); ++i)
+    TRY(AddPortSpec(asked.ports[i], fmt::format("ports[{}]", i), ports));
+  const std::vector<PublishedPort> present = std::exchange(group.published, {});
+  for (const PortSpec& port : ports) group.published.push_back(port.InPlaceOf(present));
   return {};
 }
 
@@ -252,10 +251,14 @@ Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& 
   });
 }
 
-Result<void> PublishAll(Context& context, const Group& group,
-                        const std::vector<PublishedPort>& ports) {
+/// Skips the ports that were there `before`, so that a concurrent change of their sources holds.
+Result<void> PublishAll(Context& context, const Request& request, const Group& group,
+                        const std::vector<PublishedPort>& ports,
+                        const std::vector<PublishedPort>& before = {}) {
   for (const PublishedPort& port : ports) {
-    const auto published = PublishGroupPort(context, group, port);
+    if (std::ranges::count(before, port) > 0) continue;
+    const PortSpec spec{port.port, port.to, port.is_public, port.from};
+    const auto published = PublishGroupPort(context, group, spec, request.warnings);
     if (!published) return InField("ports", tl::unexpected(published.error()));
   }
   return {};
@@ -335,10 +338,12 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
     TRY(AdmitNewRequest(context, request, row.described.emplace(DescribeMember(context, wanted))));
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     for (const PublishedPort& port : is.published) {
-      if (std::ranges::count(wanted.published, port) == 0)
+      if (std::ranges::none_of(wanted.published,
+                               std::bind_front(&PortSpec::Forwards, SpecOf(port))))
         TRY(within.store.groups.Unpublish(is.uuid, port.port));
     }
-    TRY(PublishAll(within, TRY(StoreChange(within, is.uuid, row)), wanted.published));
+    TRY(PublishAll(within, request, TRY(StoreChange(within, is.uuid, row)), wanted.published,
+                   is.published));
     return ChangeMetadata(within.store, store::kGroupMetadata, is.uuid.value, is.metadata,
                           wanted.metadata);
   }));
@@ -369,7 +374,8 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
         outer, request.caller, member.spec, [&](Context& within) -> Result<void> {
           TRY(AdmitMember(within, request, DescribeMember(within, group)));
           TRY(within.store.nodes.CheckAllKnow(store::kGroupSchema));
-          return PublishAll(within, TRY(within.store.groups.Create(group)), group.published);
+          return PublishAll(within, request, TRY(within.store.groups.Create(group)),
+                            group.published);
         }));
     TRY(outer.store.groups.RecordNamedInFull(group, in_full));
     WakeHolder(outer);
@@ -433,14 +439,17 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
   return change;
 }
 
-Result<Network> PublishGroupPort(Context& context, const Group& group, const PublishedPort& port) {
+Result<Network> PublishGroupPort(Context& context, const Group& group, const PortSpec& port,
+                                 std::vector<std::string>& warnings) {
   InstanceSpec member = TRY(ParseMember(group, group.wanted)).spec;
   TRY(FindNetworks(context, member));
-  for (const InterfaceSpec& spec : member.interfaces) {
+  for (InterfaceSpec& spec : member.interfaces) {
     Network network = TRY(context.store.networks.Find(spec.network));
     if (!network.provide_nat || !spec.with_address) continue;
     TRY(context.store.groups.Publish(group.uuid, member.interfaces, port, context.shares_ports));
     WakeHolder(context);
+    spec.published = {port};
+    WarnOfSources(context, member.interfaces, warnings);
     return network;
   }
   return Fail(Code::kInvalid,

@@ -30,8 +30,9 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
 /// Makes `group` match a whole request.
 Result<ChangeView> ChangeGroup(Context& context, const Request& request, const Group& group);
 
-/// Returns the network in which others reach the port.
-Result<Network> PublishGroupPort(Context& context, const Group& group, const PublishedPort& port);
+/// Returns the network in which others reach the port. It may add `warnings` about its sources.
+Result<Network> PublishGroupPort(Context& context, const Group& group, const PortSpec& port,
+                                 std::vector<std::string>& warnings);
 Result<void> UnpublishGroupPort(Context& context, const Group& group, int port);
 
 /// Returns the group's members, which are deleted with it.

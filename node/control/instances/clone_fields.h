@@ -34,7 +34,7 @@ inline constexpr std::tuple kClonedOfInterface = {
 
 /// The source still has these addresses and ports.
 inline constexpr std::tuple kNotClonedOfInterface = {
-    &InterfaceSpec::address, &InterfaceSpec::mac, &InterfaceSpec::floating,
-    &InterfaceSpec::open_ports, &InterfaceSpec::published};
+    &InterfaceSpec::address,    &InterfaceSpec::mac,       &InterfaceSpec::floating,
+    &InterfaceSpec::open_ports, &InterfaceSpec::published, &InterfaceSpec::floating_from};
 
 }  // namespace sf::control

@@ -37,12 +37,14 @@ Result<void> ExposeAsBefore(Context& context, const Interface& before, const Int
                             Warnings& warnings) {
   store::InterfaceStore& interfaces = context.store.interfaces;
   for (const PublishedPort& port : before.published) {
-    TRY(WarnIfRefused(interfaces.Publish(id, port, context.shares_ports),
+    TRY(WarnIfRefused(interfaces.Publish(id, SpecOf(port), context.shares_ports),
                       fmt::format("the published port {}", port.port), warnings));
   }
   if (before.floating.empty()) return {};
   const std::string what = "the floating address " + before.floating;
-  if (!TRY(WarnIfRefused(interfaces.Float(id, before.open_ports, before.floating), what, warnings)))
+  if (!TRY(WarnIfRefused(
+          interfaces.Float(id, before.open_ports, before.floating_from, before.floating), what,
+          warnings)))
     return {};
   if (const std::string now = TRY(interfaces.Find(id)).floating; now != before.floating)
     warnings.push_back(fmt::format("{} is not available; the new one is {}", what, now));

@@ -22,6 +22,7 @@
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/port_requests.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -160,12 +161,15 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
       return ChangeInPlace(within, instance, wanted, change.differences);
     }));
+    WarnOfSources(context, instance.uuid, request.warnings);
   } else if (change.verdict == ChangeVerdict::kReplace) {
     change.loses_disks = true;
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
     if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));
-    TRY(ReplaceWithFreshDisks(context, request, {instance, change}, std::move(wanted)));
+    const Instance successor =
+        TRY(ReplaceWithFreshDisks(context, request, {instance, change}, std::move(wanted)));
+    WarnOfSources(context, successor.uuid, request.warnings);
   }
   return change;
 }

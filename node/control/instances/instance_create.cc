@@ -12,6 +12,7 @@
 #include "node/control/instances/password.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/port_requests.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
@@ -51,6 +52,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
     Instance wanted = parsed;
     TRY(LookUp(within, request.caller, wanted));
     TRY(WarnOfChildsImages(within, request, wanted.spec));
+    WarnOfSources(within, wanted.spec.interfaces, request.warnings);
     NewInstance create{wanted, FromImages(), NewGuest()};
     create.repeatable = repeatable;
     placed = TRY(MakeInstance(within, create, request.warnings));
@@ -84,26 +86,28 @@ Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
 }
 
 // Addresses and ports are released first, so that another interface can take them.
-Result<void> Expose(Context& context, const InstanceId& id,
-                    const std::vector<InterfaceSpec>& wanted) {
+Result<void> Expose(Context& context, const InstanceId& id, std::vector<InterfaceSpec> wanted) {
   store::InterfaceStore& interfaces = context.store.interfaces;
   const auto present = TRY(interfaces.List({.instance = id}));
   if (present.size() != wanted.size())
     return Fail(Code::kNotReady, "instance {} was modified concurrently; try again", id);
+  KeepPortSources(present, wanted);
   for (std::size_t i = 0; i < present.size(); ++i) {
     if (!wanted[i].floating) TRY(interfaces.Defloat(present[i].uuid));
     for (const PublishedPort& port : present[i].published) {
-      if (std::ranges::count(wanted[i].published, port) == 0)
+      const auto keeps_it = [&port](const PortSpec& spec) { return spec.Forwards(port); };
+      if (std::ranges::none_of(wanted[i].published, keeps_it))
         TRY(interfaces.Unpublish(present[i].uuid, port.port));
     }
   }
   for (std::size_t i = 0; i < present.size(); ++i) {
-    const auto floated = wanted[i].floating
-                             ? interfaces.Float(present[i].uuid, wanted[i].open_ports)
-                             : Result<void>();
+    const auto floated =
+        wanted[i].floating
+            ? interfaces.Float(present[i].uuid, wanted[i].open_ports, wanted[i].floating_from)
+            : Result<void>();
     if (!floated)
       return InField(fmt::format("network[{}].float", i), tl::unexpected(floated.error()));
-    for (const PublishedPort& port : wanted[i].published) {
+    for (const PortSpec& port : wanted[i].published) {
       const auto published = interfaces.Publish(present[i].uuid, port, context.shares_ports);
       if (!published) return InField("ports", tl::unexpected(published.error()));
     }

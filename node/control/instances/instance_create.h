@@ -19,8 +19,7 @@ Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
                                   const Caller& caller);
 
 /// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
-Result<void> Expose(Context& context, const InstanceId& id,
-                    const std::vector<InterfaceSpec>& wanted);
+Result<void> Expose(Context& context, const InstanceId& id, std::vector<InterfaceSpec> wanted);
 
 /// Wakes the nodes that must build or remove `instance`.
 void WakeFor(const Context& context, const Instance& instance);

@@ -42,6 +42,7 @@ Result<Instance> AsReturningGuest(const Context& context, const Instance& then,
   for (InterfaceSpec& nic : spec.interfaces) {
     nic.floating = false;
     nic.open_ports.reset();
+    nic.floating_from.reset();
     nic.published.clear();
   }
   return wanted;

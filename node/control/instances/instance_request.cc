@@ -128,6 +128,7 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
   spec.model = request.model;
   spec.floating = request.floating;
   spec.open_ports = request.open_ports;
+  spec.floating_from = TRY(ParseSources(request.from, where + ".from"));
 
   if (request.mac && spec.mac.empty()) {
     return WrongField(where + ".macaddress", "{:.40} is not a unicast MAC address", *request.mac);
@@ -137,6 +138,7 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
   if (spec.floating && !spec.with_address)
     return WrongField(where + ".float", "requires an interface with an address");
   if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "requires float");
+  if (spec.floating_from && !spec.floating) return WrongField(where + ".from", "requires float");
   if (spec.open_ports && spec.open_ports->empty()) {
     return WrongField(where + ".open_ports", "is empty; without float, no port is open");
   }

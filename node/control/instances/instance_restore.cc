@@ -54,6 +54,7 @@ Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& w
     if (kept == present.end() || kept->network != nic.network) continue;
     nic.floating = kept->floating;
     nic.open_ports = kept->open_ports;
+    nic.floating_from = kept->floating_from;
     nic.published = kept->published;
   }
   present = std::move(former);

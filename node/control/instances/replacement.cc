@@ -16,18 +16,21 @@
 namespace sf::control {
 namespace {
 
-/// Names the ports that are open now wherever `wanted` names none, so that a restriction also
-/// survives a move to another network. An interface that did not float before gets the restriction
-/// of the one whose position it takes.
-void KeepOpenPorts(const Instance& old, Instance& wanted) {
+/// Names the present open ports and sources wherever `wanted` names none, so that a restriction
+/// also survives a move to another network. An interface that did not float before gets the
+/// restriction of the one whose position it takes.
+void KeepRestrictions(const Instance& old, Instance& wanted) {
+  KeepPortSources(old.interfaces, wanted.spec.interfaces);
   const auto matches = MatchInterfaces(old.interfaces, wanted.spec.interfaces);
   for (std::size_t i = 0; i < matches.size(); ++i) {
     InterfaceSpec& nic = wanted.spec.interfaces[i];
     const bool has_floated = matches[i] != nullptr && !matches[i]->floating.empty();
     const Interface* const before =
         !has_floated && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
-    if (nic.floating && !nic.open_ports && before != nullptr && !before->open_ports.empty())
-      nic.open_ports = before->open_ports;
+    if (!nic.floating || before == nullptr) continue;
+    const InterfaceSpec kept = SpecOf(*before);
+    if (!nic.open_ports) nic.open_ports = kept.open_ports;
+    if (!nic.floating_from) nic.floating_from = kept.floating_from;
   }
 }
 
@@ -69,7 +72,7 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
   if (!plan.is_undo_ && !plan.old_becomes_undo_) row.undo = old.undo;
   if (plan.is_undo_ && old.is_unfinished_undo())
     row.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
-  KeepOpenPorts(old, row);
+  KeepRestrictions(old, row);
   return plan;
 }
 

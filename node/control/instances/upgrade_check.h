@@ -7,7 +7,9 @@
 
 namespace sf {
 
-inline bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.published.empty(); }
+inline bool HasPorts(const InterfaceSpec& nic) {
+  return nic.open_ports || nic.floating_from || !nic.published.empty();
+}
 
 /// Returns kConflict if the request of `wanted` has a field that some node would ignore. That node
 /// may have to run the instance, rebuild it, or keep its group.

@@ -7,6 +7,7 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/port_requests.h"
 #include "node/model/network_advice.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
@@ -28,6 +29,13 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
               instance.uuid);
 }
 
+Result<Interface> PublishAt(Context& context, const InterfaceId& id, const PortSpec& port) {
+  TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
+  TRY(context.store.interfaces.Publish(id, port, context.shares_ports));
+  WakeHolder(context);
+  return context.store.interfaces.Find(id);
+}
+
 }  // namespace
 
 Result<Interface> AddInterface(Context& context, const Caller& caller, const Instance& instance,
@@ -47,9 +55,8 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
     auto added = within.store.interfaces.Add(instance.uuid, spec);
     if (!added && !added.error().field.empty())
       return InField("network", tl::unexpected(added.error()));
-    if (!added || !spec.open_ports) return added;
-    TRY(FloatInterface(within, added->uuid, spec.open_ports));
-    return within.store.interfaces.Find(added->uuid);
+    if (!added || !spec.floating) return added;
+    return FloatInterface(within, added->uuid, spec.open_ports, spec.floating_from);
   };
   Interface made = TRY(Together<Interface>(context, store::Finish::kCommit, add));
   context.wake(instance.node);
@@ -60,19 +67,21 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
 void WarnOfNewInterface(const Context& context, const Instance& instance, const Interface& added,
                         std::vector<std::string>& warnings) {
   WarnOfLanDhcp(context, instance, added, warnings);
+  if (!added.floating.empty()) WarnOfSources(context, instance.uuid, warnings);
   if (added.ipv4.empty() || !instance.spec.has_config_drive()) return;
   warnings.push_back(fmt::format("{} might not configure the new interface automatically; {}",
                                  instance.spec.name, HowToRenewNetworkSettings(instance.spec)));
 }
 
-Result<void> FloatInterface(Context& context, const InterfaceId& id,
-                            const std::optional<std::vector<int>>& open_ports) {
+Result<Interface> FloatInterface(Context& context, const InterfaceId& id,
+                                 const std::optional<std::vector<int>>& open_ports,
+                                 const std::optional<Sources>& from) {
   // Older releases would open all ports.
   if (open_ports && !open_ports->empty())
     TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
-  TRY(context.store.interfaces.Float(id, open_ports));
+  TRY(context.store.interfaces.Float(id, open_ports, from));
   WakeHolder(context);
-  return {};
+  return context.store.interfaces.Find(id);
 }
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
@@ -82,13 +91,21 @@ Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
 }
 
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
-                                      const PublishedPort& port,
+                                      const PortSpec& port,
                                       const std::optional<std::string>& network) {
-  const InterfaceId id = TRY(InterfaceForPort(context, instance, network)).uuid;
-  TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
-  TRY(context.store.interfaces.Publish(id, port, context.shares_ports));
-  WakeHolder(context);
-  return context.store.interfaces.Find(id);
+  return PublishAt(context, TRY(InterfaceForPort(context, instance, network)).uuid, port);
+}
+
+Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
+                                       const InstancePortCreate& request) {
+  const auto has_port = [&request](const Interface& interface) {
+    return std::ranges::count(interface.published, request.port, &PublishedPort::port) > 0;
+  };
+  const auto present = std::ranges::find_if(instance.interfaces, has_port);
+  const Interface interface = present != instance.interfaces.end() && !request.network
+                                  ? *present
+                                  : TRY(InterfaceForPort(context, instance, request.network));
+  return PublishAt(context, interface.uuid, TRY(ToChangeOfPort(request, interface.published)));
 }
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,

@@ -19,16 +19,21 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
 void WarnOfNewInterface(const Context& context, const Instance& instance, const Interface& added,
                         std::vector<std::string>& warnings);
 
-/// An empty list of `open_ports` opens all ports. Without a list, they stay as they are.
-Result<void> FloatInterface(Context& context, const InterfaceId& id,
-                            const std::optional<std::vector<int>>& open_ports);
+/// An empty list opens all ports, or admits all sources. Without a list, they stay as they are.
+Result<Interface> FloatInterface(Context& context, const InterfaceId& id,
+                                 const std::optional<std::vector<int>>& open_ports,
+                                 const std::optional<Sources>& from);
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id);
 
 /// Returns the interface that has the port: the one in `network`, or else the first that can.
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
-                                      const PublishedPort& port,
+                                      const PortSpec& port,
                                       const std::optional<std::string>& network);
+
+/// Does the same, but a port that the instance has already keeps what the request omits.
+Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
+                                       const InstancePortCreate& request);
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
                                    const std::string& text);

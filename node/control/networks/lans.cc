@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/gateway_mac.h"
 #include "node/model/network_advice.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/types/error.h"
@@ -47,6 +48,10 @@ Result<void> CheckMayChange(const Caller& caller, const Network& network) {
 
 Result<void> CheckMayChooseMac(const Caller& caller, const Network& network,
                                const InterfaceSpec& nic) {
+  if (!network.lan && nic.mac == GatewayMacText())
+    return Fail(Code::kInvalid,
+                "the MAC address {} belongs to the router of network {}; choose another one",
+                nic.mac, network.name);
   if (!network.lan || nic.mac.empty() || caller.IsAdmin()) return {};
   return Fail(Code::kForbidden,
               "network {} is on a LAN, where only an administrator or a group in the system "

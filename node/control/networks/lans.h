@@ -15,6 +15,7 @@ namespace sf::control {
 Result<void> CheckMayChange(const Caller& caller, const Network& network);
 
 /// kForbidden if a user chooses a MAC address on a LAN, where it could be that of any host.
+/// kInvalid for that of the router in a private network.
 Result<void> CheckMayChooseMac(const Caller& caller, const Network& network,
                                const InterfaceSpec& nic);
 

@@ -10,6 +10,8 @@ namespace sf::control {
 
 Result<void> CheckAllObey(const Context& context, const Reach& reach) {
   if (reach.empty()) return {};
+  if (std::ranges::count(reach, kInternet) > 0)
+    return context.store.nodes.CheckAllKnow(store::kIsolationSchema);
   const bool has_ipv6 = std::ranges::any_of(reach, IsIpv6Entry);
   return context.store.nodes.CheckAllKnow(has_ipv6 ? store::kIpv6Schema : store::kReachSchema);
 }
@@ -50,6 +52,12 @@ Result<Network> UndeleteNetwork(Context& context, const Caller& caller, const Ne
 }
 
 Result<std::string> RouteAddress(Context& context, const NetworkId& id) {
+  if (const Network network = TRY(context.store.networks.Find(id)); network.isolated) {
+    return Fail(Code::kInvalid,
+                "network {} is isolated, but any of its guests could claim a routed address; use a "
+                "floating address",
+                network.name);
+  }
   std::string address = TRY(context.store.networks.Route(id));
   WakeHolder(context);
   return address;

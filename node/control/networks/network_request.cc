@@ -69,6 +69,7 @@ Result<void> CheckFitsLan(const json& body, const Network& network) {
         {"provide_dhcp", asks("provide_dhcp"), "it would answer other hosts of the LAN"},
         {"dns", !network.dns_records.empty(), "guests use the LAN's name server"},
         {"provide_dns", network.provide_dns, "guests use the LAN's name server"},
+        {"isolated", network.isolated, "guests share the LAN with other hosts"},
         {"ipv6", asks("ipv6"), "IPv6 comes from the LAN's router"}}) {
     if (is_asked) return WrongField(field, "cannot be combined with bridge: {}", why);
   }
@@ -158,7 +159,11 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   network.provide_dns =
       request.provide_dns || !network.reach.empty() || !network.dns_records.empty();
   network.any_address = request.any_address;
+  network.isolated = request.isolated.value_or(false);
   TRY(ReadLanFields(body, request, network));
+  if (network.isolated && network.any_address)
+    return WrongField("isolated",
+                      "cannot be combined with any_address: a guest could pose as its neighbour");
   if (!network.reach.empty() && !network.provide_nat) {
     return WrongField("reach", "requires provide_nat: without NAT, guests have no outside access");
   }

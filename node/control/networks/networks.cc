@@ -14,6 +14,7 @@
 #include "node/control/networks/lans.h"
 #include "node/control/networks/network_edits.h"
 #include "node/control/networks/network_request.h"
+#include "node/control/networks/port_requests.h"
 #include "node/control/references.h"
 #include "node/types/codec.h"
 
@@ -86,6 +87,7 @@ Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_pla
   if (wanted.lan) TRY(context.store.nodes.CheckAllKnow(store::kLanSchema));
   if (wanted.lan && wanted.any_address)
     TRY(context.store.nodes.CheckAllKnow(store::kLanAnyAddressSchema));
+  if (wanted.isolated) TRY(context.store.nodes.CheckAllKnow(store::kIsolationSchema));
   if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
   TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
@@ -119,6 +121,7 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
   NoteDifference(differences, {"dns", records(is), records(wanted), true});
   NoteDifference(differences,
                  {"ipv6", is.netblock6.has_value(), wanted.netblock6.has_value(), false});
+  NoteDifference(differences, {"isolated", is.isolated, wanted.isolated, false});
   NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
   NoteDifference(differences,
                  {"netblock", ToString(is.netblock), ToString(wanted.netblock), false});
@@ -155,18 +158,23 @@ Result<void> AssignPort(const InstancePortCreate& port, const std::string& where
     const bool fits =
         port.network ? port.network == networks[i].name || port.network == networks[i].uuid.value
                      : networks[i].provide_nat && interfaces[i].with_address;
-    if (!fits) continue;
-    // People name a port once for TCP and once for UDP.
-    if (std::ranges::count(interfaces[i].published, port.published()) > 0) return {};
-    if (std::ranges::count(interfaces[i].published, port.port, &PublishedPort::port) > 0)
-      return WrongField(where, "repeats port {}", port.port);
-    interfaces[i].published.push_back(port.published());
-    return {};
+    if (fits) return AddPortSpec(port, where, interfaces[i].published);
   }
   if (port.network)
     return WrongField(where + ".network", "{:.63} is not one of the instance's networks",
                       *port.network);
   return WrongField(where, "requires an address in a network with NAT (provide_nat)");
+}
+
+/// An older sf leaves `isolated` out of the files that it exports, so only `false` lifts it.
+Result<Network> ParseRequestFor(const Network& network, const Request& request) {
+  json body = TRY(InNamespace(request.body, network.name_space));
+  const bool stays_isolated = network.isolated && !IsGiven(body, "isolated");
+  if (stays_isolated) body["isolated"] = true;
+  auto wanted = ParseNetworkRequest(body, request.caller);
+  if (!wanted && stays_isolated && wanted.error().field == "isolated")
+    wanted.error().message += "; the network stays isolated unless you set isolated to false";
+  return wanted;
 }
 
 void WarnIfSiteLacksIpv6(const Context& context, const Request& request, const Network& network) {
@@ -267,8 +275,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
     return Fail(Code::kForbidden, "the floating network is built in and cannot be changed");
   if (network.state != NetworkState::kCreated)
     return Fail(Code::kConflict, "network {} is {}", network.uuid, ToString(network.state));
-  Network wanted =
-      TRY(ParseNetworkRequest(TRY(InNamespace(request.body, network.name_space)), request.caller));
+  Network wanted = TRY(ParseRequestFor(network, request));
   if (wanted.name != network.name) return WrongField("name", "cannot be changed");
   if (wanted.netblock == Netblock()) wanted.netblock = network.netblock;
   // An older sf leaves the bridge out of the files that it exports.

@@ -77,6 +77,7 @@ Result<net::GuestNic> ToGuestNic(const store::Picture& rows, const Interface& in
                     .mac = interface.mac,
                     .timed = is_member};
   if (network.lan) nic.lan_bridge = network.lan->bridge;
+  nic.isolated = network.isolated;
   nic.has_ipv6 = network.netblock6.has_value();
   nic.address6 = Ipv6Of(interface);
   if (network.any_address && network.lan) nic.reserved = ReservedOn(*network.lan, rows);

@@ -459,7 +459,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows
   }
   AdmitIpv6(rows.nodes, wanted, wish.shield);
   ports_published_ = published;
-  restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::restricted);
+  restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::RestrictsNames);
   for (const std::string& fault : wanted.faults) {
     if (!faults_.contains(fault)) log::Warn("not all can be served as it is: {}", fault);
   }

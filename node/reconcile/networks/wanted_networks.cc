@@ -13,6 +13,39 @@
 namespace sf::reconcile {
 namespace {
 
+// A tenant's netblock that only "internet" allows must not open the floating addresses in it.
+void DescribeReach(const Network& network, net::WantedNetwork& wanted) {
+  const Reach reachable = network.Reachable();
+  if (reachable.empty()) return;
+  wanted.restricted = true;
+  const Reach listed =
+      Narrowed(WithoutInternet(network.reach), WithoutInternet(network.namespace_reach));
+  for (const std::string& entry : listed) {
+    if (IsNetblockEntry(entry))
+      (IsIpv6Entry(entry) ? wanted.reach_blocks6 : wanted.reach_blocks).push_back(entry);
+  }
+  for (const std::string& entry : reachable) {
+    if (entry == kInternet) {
+      wanted.reaches_internet = true;
+    } else if (!IsNetblockEntry(entry)) {
+      if (entry != kNoReach) wanted.reach_names.push_back(entry);
+    } else if (std::ranges::count(listed, entry) == 0) {
+      (IsIpv6Entry(entry) ? wanted.internet_blocks6 : wanted.internet_blocks).push_back(entry);
+    }
+  }
+}
+
+/// An entry that cannot be read admits nobody.
+std::optional<net::SourceList> DescribeSources(const Sources& sources) {
+  if (sources.empty()) return std::nullopt;
+  net::SourceList list;
+  for (const std::string& entry : sources) {
+    if (const auto block = Netblock::Parse(entry)) list.ipv4.push_back(*block);
+    if (const auto block = Ipv6Netblock::Parse(entry)) list.ipv6.push_back(*block);
+  }
+  return list;
+}
+
 Result<net::WantedNetwork> DescribeNetwork(const Network& network,
                                            const std::vector<IpAddress>& dns_servers, int mtu) {
   net::WantedNetwork wanted;
@@ -27,14 +60,8 @@ Result<net::WantedNetwork> DescribeNetwork(const Network& network,
   if (wanted.dns) wanted.domain = kGuestDomain;
   wanted.any_address = network.any_address;
   wanted.netblock6 = network.netblock6;
-  for (const std::string& entry : network.Reachable()) {
-    wanted.restricted = true;
-    if (IsIpv6Entry(entry)) {
-      wanted.reach_blocks6.push_back(entry);
-    } else if (entry != kNoReach) {
-      (Netblock::Parse(entry) ? wanted.reach_blocks : wanted.reach_names).push_back(entry);
-    }
-  }
+  wanted.isolated = network.isolated;
+  DescribeReach(network, wanted);
   for (const DnsRecord& record : network.dns_records) {
     wanted.records.push_back({record.name, record.address});
   }
@@ -54,13 +81,13 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   network.hosts.push_back({guest.mac, address, guest.name});
   if (network.netblock6) network.hosts.back().instance = guest.instance;
   const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
-  for (const auto& [port, to, is_public] : guest.published) {
+  for (const auto& [port, to, is_public, from] : guest.published) {
     network.published.push_back(
-        {to_port(port), address, to_port(to), /*leaving=*/false, is_public});
+        {to_port(port), address, to_port(to), /*leaving=*/false, is_public, DescribeSources(from)});
   }
-  for (const auto& [port, to, is_public] : guest.shared) {
-    network.published.push_back(
-        {to_port(port), address, to_port(to), /*leaving=*/!guest.ready, is_public});
+  for (const auto& [port, to, is_public, from] : guest.shared) {
+    network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/!guest.ready,
+                                 is_public, DescribeSources(from)});
   }
   // Several members have the name of their group. A record of the network's owner replaces it.
   const std::string name = Lowered(guest.group);
@@ -70,6 +97,7 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   if (guest.floating.empty()) return {};
   net::FloatingAddress floating{TRY(IpAddress::Parse(guest.floating)), address};
   std::ranges::transform(guest.open_ports, std::back_inserter(floating.open_ports), to_port);
+  floating.from = DescribeSources(guest.floating_from);
   network.floating.push_back(std::move(floating));
   return {};
 }

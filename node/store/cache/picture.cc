@@ -97,6 +97,7 @@ std::vector<Guest> Picture::Guests(const std::optional<std::set<NetworkId>>& amo
       Guest& guest = guests.emplace_back(Guest{one.network, instance->spec.name, one.mac, one.ipv4,
                                                one.floating, one.published, one.open_ports});
       guest.instance = id;
+      guest.floating_from = one.floating_from;
       if (group == groups.end()) continue;
       guest.group = group->name;
       guest.node = instance->node;

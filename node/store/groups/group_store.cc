@@ -63,9 +63,9 @@ Event EventOf(const GroupId& group, std::string message) {
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
                            std::string message) {
   TRY(
-      session.Execute("UPDATE instance_groups SET published = ?, version = version + 1"
-                      " WHERE uuid = ?",
-                      ToText(group.published), group.uuid));
+      session.Execute("UPDATE instance_groups SET published = ?, published_from = ?,"
+                      " version = version + 1 WHERE uuid = ?",
+                      ToText(group.published), ToTextWithSources(group.published), group.uuid));
   return events.Add(session, EventOf(group.uuid, std::move(message)));
 }
 
@@ -196,13 +196,16 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
 }
 
 Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
-                                 const PublishedPort& port, bool in_cluster) {
-  if (port.is_public) TRY(NodeStore(database_, events_).CheckAllKnow(kPublicSchema));
+                                 const PortSpec& wanted, bool in_cluster) {
+  TRY(CheckAllObey(NodeStore(database_, events_), wanted));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
-    if (std::ranges::find(group.published, port) != group.published.end()) return {};
+    const PublishedPort port = wanted.InPlaceOf(group.published);
+    if (std::ranges::count(group.published, port) > 0) return {};
+    if (ChangeSources(group.published, port))
+      return SetGroupPorts(session, events_, group, SourcesMessage(port));
     // A port becomes public without being closed first.
-    std::erase(group.published, PublishedPort{port.port, port.to});
+    EraseUnlessPublic(group.published, port);
     if (group.published.size() >= kMaxPorts) {
       return Fail(Code::kInvalid, "group {} has reached the limit of {} published ports",
                   group.name, kMaxPorts);

@@ -55,7 +55,7 @@ class GroupStore {
   /// Makes a port lead to the members that are ready, which request `interfaces`. The errors are
   /// those of InterfaceStore::Publish().
   Result<void> Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
-                       const PublishedPort& port, bool in_cluster);
+                       const PortSpec& wanted, bool in_cluster);
   Result<void> Unpublish(const GroupId& id, int port);  ///< kNotFound
   /// Makes this port of the members the health check, for as long as it is published.
   Result<void> AdoptPort(const GroupId& id, int port);

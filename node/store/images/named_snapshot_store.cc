@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/images/named_snapshot_store.h"
 
+#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -9,6 +10,7 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_store.h"
+#include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 #include "node/types/image.h"
@@ -44,6 +46,14 @@ Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
 std::string RecordForRestore(Instance instance) {
   for (Interface& nic : instance.interfaces) nic.metadata.clear();
   return Encoded(instance).dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+void CopySources(const Interface& present, Interface& recorded) {
+  if (!present.floating.empty()) recorded.floating_from = present.floating_from;
+  for (PublishedPort& port : recorded.published) {
+    const auto now = std::ranges::find(present.published, port.port, &PublishedPort::port);
+    if (now != present.published.end()) port.from = now->from;
+  }
 }
 
 }  // namespace
@@ -188,6 +198,24 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
               "the versions of artifact {} are the disks of the snapshot {}; it can only be "
               "deleted as a whole",
               artifact, rows[0].Text(0));
+}
+
+Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface) {
+  const auto instances = TRY(SelectInstances(session, {.uuid = interface.instance}));
+  if (instances.empty()) return {};
+  for (const Row& row : TRY(session.Query("SELECT artifact_uuid, instance_record FROM "
+                                          "named_snapshots WHERE lineage = ? FOR UPDATE",
+                                          LineageOf(instances.front())))) {
+    auto recorded =
+        TRY(Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
+                              "the instance of a snapshot"));
+    const auto nic = std::ranges::find(recorded.interfaces, interface.mac, &Interface::mac);
+    if (nic == recorded.interfaces.end()) continue;
+    CopySources(interface, *nic);
+    TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
+                        RecordForRestore(std::move(recorded)), row.Text(0)));
+  }
+  return {};
 }
 
 }  // namespace sf::store

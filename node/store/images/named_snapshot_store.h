@@ -56,4 +56,8 @@ class NamedSnapshotStore {
 /// Returns kConflict for a named snapshot, which must not lose a version.
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);
 
+/// Gives the present sources of `interface` to the records in its instance's snapshots. Otherwise,
+/// a restore after a deletion would open a port to all again.
+Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface);
+
 }  // namespace sf::store

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <set>
 #include <sstream>
@@ -10,6 +11,7 @@
 
 #include "node/base/port_ranges.h"
 #include "node/model/namespace.h"
+#include "node/store/images/named_snapshot_store.h"
 #include "node/store/networks/address_pool.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/nodes/cluster_store.h"
@@ -20,11 +22,15 @@ namespace sf::store {
 namespace {
 
 Result<void> SetPublished(Session& session, const Interface& interface) {
-  TRY(
-      session.Execute("UPDATE interfaces SET published = ?, version = version + 1,"
-                      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      ToText(interface.published), interface.uuid));
+  TRY(session.Execute(
+      "UPDATE interfaces SET published = ?, published_from = ?,"
+      " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+      ToText(interface.published), ToTextWithSources(interface.published), interface.uuid));
   return {};
+}
+
+std::string WordOf(const PublishedPort& port) {
+  return fmt::format("{}{}{}", port.port, port.is_public ? '=' : ':', port.to);
 }
 
 /// SQL, without the group at its end: the networks in which members have its published ports.
@@ -60,27 +66,65 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
 }  // namespace
 
 std::string ToText(const std::vector<PublishedPort>& published) {
-  std::vector<std::string> texts;
-  std::ranges::transform(published, std::back_inserter(texts), [](const PublishedPort& p) {
-    return fmt::format("{}{}{}", p.port, p.is_public ? '=' : ':', p.to);
-  });
-  return fmt::format("{}", fmt::join(texts, " "));
+  std::vector<std::string> open;
+  std::vector<std::string> restricted;
+  for (const PublishedPort& port : published)
+    (port.from.empty() ? open : restricted).push_back(WordOf(port));
+  if (restricted.empty()) return fmt::to_string(fmt::join(open, " "));
+  return fmt::format("{} | {}", fmt::join(open, " "), fmt::join(restricted, " "));
+}
+
+std::string ToTextWithSources(const std::vector<PublishedPort>& published) {
+  std::vector<std::string> words;
+  for (const PublishedPort& port : published) {
+    std::string& word = words.emplace_back(WordOf(port));
+    for (const std::string& source : port.from) word.append(",").append(source);
+  }
+  return fmt::to_string(fmt::join(words, " "));
 }
 
 std::string PublishedMessage(const PublishedPort& port) {
-  return fmt::format("port {} was published as {}{}", port.to,
-                     port.is_public ? "the public port " : "", port.port);
+  return fmt::format("port {} was published as {}{}{:.500}", port.to,
+                     port.is_public ? "the public port " : "", port.port,
+                     port.from.empty() ? "" : " for " + SourcesInWords(port.from));
+}
+
+std::string SourcesMessage(const PublishedPort& port) {
+  return fmt::format("sources of port {}: {:.500}", port.port, SourcesInWords(port.from));
 }
 
 std::vector<PublishedPort> ParsePublished(const std::string& text) {
   std::vector<PublishedPort> published;
-  std::istringstream ports(text);
-  for (auto [port, colon] = std::pair(PublishedPort(), ' ');
-       ports >> port.port >> colon >> port.to;) {
+  std::istringstream words(text);
+  for (std::string word; words >> word;) {
+    std::ranges::replace(word, ',', ' ');
+    std::istringstream parts(word);
+    PublishedPort port;
+    char colon = 0;
+    if (!(parts >> port.port >> colon >> port.to)) continue;
     port.is_public = colon == '=';
-    published.push_back(port);
+    port.from.assign(std::istream_iterator<std::string>(parts), {});
+    published.push_back(std::move(port));
   }
   return published;
+}
+
+bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& port) {
+  const auto same =
+      std::ranges::find_if(published, std::bind_front(&PortSpec::Forwards, SpecOf(port)));
+  if (same == published.end()) return false;
+  same->from = port.from;
+  return true;
+}
+
+bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port) {
+  return std::erase_if(published,
+                       std::bind_front(&PortSpec::Forwards, PortSpec{port.port, port.to})) > 0;
+}
+
+Result<void> CheckAllObey(const NodeStore& nodes, const PortSpec& port) {
+  if (port.from && !port.from->empty()) return nodes.CheckAllKnow(kIsolationSchema);
+  return port.is_public ? nodes.CheckAllKnow(kPublicSchema) : Result<void>();
 }
 
 Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port) {
@@ -142,17 +186,25 @@ Result<void> ClaimGroupPorts(Session& session, const Group& group,
 }
 
 // The locked networks keep others from publishing the same port meanwhile.
-Result<void> InterfaceStore::Publish(const InterfaceId& id, const PublishedPort& port,
+Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& wanted,
                                      bool in_cluster) {
-  if (port.is_public) TRY(NodeStore(database_, events_).CheckAllKnow(kPublicSchema));
+  TRY(CheckAllObey(NodeStore(database_, events_), wanted));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Interface interface = TRY(LockInterface(session, id));
     auto& published = interface.published;
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
-    if (std::ranges::find(published, port) != published.end()) return {};
-    // A port becomes public without being closed first.
-    if (std::erase(published, PublishedPort{port.port, port.to}) > 0)
+    const auto record = [&](std::string message) -> Result<void> {
       TRY(SetPublished(session, interface));
+      if (wanted.from) TRY(CopySourcesToSnapshots(session, interface));
+      return events_.Add(session, {.object_type = "instance",
+                                   .object = interface.instance.value,
+                                   .message = std::move(message)});
+    };
+    const PublishedPort port = wanted.InPlaceOf(published);
+    if (std::ranges::count(published, port) > 0) return {};
+    if (ChangeSources(published, port)) return record(SourcesMessage(port));
+    // A port becomes public without being closed first.
+    if (EraseUnlessPublic(published, port)) TRY(SetPublished(session, interface));
     if (published.size() >= kMaxPorts) {
       return Fail(Code::kInvalid, "interface {} has reached the limit of {} published ports", id,
                   kMaxPorts);
@@ -169,10 +221,7 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PublishedPort&
       TRY(CheckMayBePublic(session, NamespaceId(owner.at(0).Text(0)), port.port));
     }
     published.push_back(port);
-    TRY(SetPublished(session, interface));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = interface.instance.value,
-                                 .message = PublishedMessage(port)});
+    return record(PublishedMessage(port));
   });
 }
 

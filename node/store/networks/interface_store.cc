@@ -10,9 +10,11 @@
 
 #include "node/base/uuid.h"
 #include "node/store/access/namespace_limits.h"
+#include "node/store/images/named_snapshot_store.h"
 #include "node/store/networks/address_pool.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/networks/network_store.h"
+#include "node/store/nodes/node_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 
@@ -111,12 +113,34 @@ Result<void> CheckAddressLimit(Session& session, const InstanceId& instance) {
 }
 
 Result<void> SetFloating(Session& session, const InterfaceId& id, const std::string& address,
-                         const std::vector<int>& open_ports) {
+                         const std::vector<int>& open_ports = {}, const Sources& from = {}) {
   TRY(
-      session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, version = version + 1,"
-                      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      address, fmt::format("{}", fmt::join(open_ports, " ")), id));
+      session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, floating_from = ?,"
+                      " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+                      address, fmt::to_string(fmt::join(open_ports, " ")),
+                      fmt::to_string(fmt::join(from, " ")), id));
   return {};
+}
+
+/// Changes who may connect to which ports of the floating address that `interface` has.
+Result<void> LimitFloating(Session& session, EventStore& events, const Interface& interface,
+                           const std::vector<int>& open_ports, const Sources& from) {
+  std::vector<std::string> changes;
+  if (open_ports != interface.open_ports) {
+    changes.push_back(
+        fmt::format("open ports of {}: {}", interface.floating,
+                    open_ports.empty() ? "all" : fmt::to_string(fmt::join(open_ports, ", "))));
+  }
+  if (from != interface.floating_from)
+    changes.push_back(
+        fmt::format("sources of {}: {:.500}", interface.floating, SourcesInWords(from)));
+  if (changes.empty()) return {};
+  TRY(SetFloating(session, interface.uuid, interface.floating, open_ports, from));
+  if (from != interface.floating_from)
+    TRY(CopySourcesToSnapshots(session, TRY(LockInterface(session, interface.uuid))));
+  return events.Add(session, {.object_type = "instance",
+                              .object = interface.instance.value,
+                              .message = fmt::to_string(fmt::join(changes, "; "))});
 }
 
 }  // namespace
@@ -173,12 +197,12 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
   }
   if (spec.floating && interface.floating.empty()) {
     TRY(CheckFloats(network));
-    TRY(SetFloating(session, id, TRY(TakeFloatingAddress(session, id.value)), {}));
+    TRY(SetFloating(session, id, TRY(TakeFloatingAddress(session, id.value))));
   } else if (!spec.floating &&
              !TRY(session.Query("SELECT 1 FROM interfaces WHERE uuid = ? AND floats_for_group", id))
                   .empty()) {
     TRY(session.Execute(kFree, id, kFloatingNetwork));
-    TRY(SetFloating(session, id, "", {}));
+    TRY(SetFloating(session, id, ""));
   }
   const auto changed = session.Execute(
       "UPDATE interfaces SET instance_uuid = ?, position = ?, ipv4 = ?, mac = ?, model = ?,"
@@ -307,18 +331,14 @@ Result<void> InterfaceStore::Plugged(const Interface& interface, const std::stri
 
 Result<void> InterfaceStore::Float(const InterfaceId& id,
                                    const std::optional<std::vector<int>>& open_ports,
+                                   const std::optional<Sources>& from,
                                    const std::string& preferred) {
+  if (from && !from->empty()) TRY(NodeStore(database_, events_).CheckAllKnow(kIsolationSchema));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Interface interface = TRY(LockInterface(session, id));
     if (!interface.floating.empty()) {
-      if (!open_ports || *open_ports == interface.open_ports) return {};
-      TRY(SetFloating(session, id, interface.floating, *open_ports));
-      const std::string which =
-          open_ports->empty() ? "all" : fmt::format("{}", fmt::join(*open_ports, ", "));
-      return events_.Add(
-          session, {.object_type = "instance",
-                    .object = interface.instance.value,
-                    .message = fmt::format("open ports of {}: {}", interface.floating, which)});
+      return LimitFloating(session, events_, interface, open_ports.value_or(interface.open_ports),
+                           from.value_or(interface.floating_from));
     }
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
     if (interface.ipv4.empty()) {
@@ -328,7 +348,10 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
     TRY(CheckAddressLimit(session, interface.instance));
     TRY(CheckFloats(TRY(LockNetwork(session, interface.network))));
     const std::string address = TRY(TakeFloatingAddress(session, id.value, {}, preferred));
-    TRY(SetFloating(session, id, address, open_ports.value_or(std::vector<int>())));
+    TRY(SetFloating(session, id, address, open_ports.value_or(std::vector<int>()),
+                    from.value_or(Sources())));
+    if (from && !from->empty())
+      TRY(CopySourcesToSnapshots(session, TRY(LockInterface(session, id))));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,
                                  .message = fmt::format("interface {} floats as {}", id, address)});
@@ -341,7 +364,7 @@ Result<void> InterfaceStore::Defloat(const InterfaceId& id) {
     if (interface.floating.empty()) return {};
     TRY(session.Execute("DELETE FROM addresses WHERE owner_uuid = ? AND network_uuid = ?", id,
                         kFloatingNetwork));
-    TRY(SetFloating(session, id, "", {}));
+    TRY(SetFloating(session, id, ""));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,
                                  .message = fmt::format("interface {} no longer floats as {}", id,

@@ -14,6 +14,8 @@
 
 namespace sf::store {
 
+class NodeStore;
+
 /// Selects the interfaces of a listing. Unset fields match all.
 struct InterfaceFilter {
   std::optional<InterfaceId> uuid = {};  ///< also a deleted one
@@ -42,18 +44,20 @@ class InterfaceStore {
 
   /// Assigns a floating address, unless it has one. kNoCapacity if all are taken, kConflict if it
   /// is deleted, kInvalid if it has no address of its own or its network has no NAT.
-  /// `open_ports`: as in Interface; nothing: as before, or else all. It gets the address
+  /// `open_ports` and `from`: as in Interface; nothing: as before, or else all. It gets the address
   /// `preferred` if that is free.
   Result<void> Float(const InterfaceId& id,
                      const std::optional<std::vector<int>>& open_ports = std::nullopt,
+                     const std::optional<Sources>& from = std::nullopt,
                      const std::string& preferred = {});
   /// Releases the floating address. Idempotent.
   Result<void> Defloat(const InterfaceId& id);
 
-  /// Makes a port of the network's gateway lead to the interface. Idempotent. kConflict if it leads
-  /// to another port, or if another interface has it: in this network, or with `in_cluster` in any.
-  /// kInvalid if the interface has no address or kMaxPorts, or its network no NAT.
-  Result<void> Publish(const InterfaceId& id, const PublishedPort& port, bool in_cluster);
+  /// Makes a port of the network's gateway lead to the interface, or changes its sources.
+  /// Idempotent. kConflict if it leads to another port, or if another interface has it: in this
+  /// network, or with `in_cluster` in any. kInvalid if the interface has no address or kMaxPorts,
+  /// or its network no NAT.
+  Result<void> Publish(const InterfaceId& id, const PortSpec& wanted, bool in_cluster);
   /// Closes it. kNotFound if it does not lead here.
   Result<void> Unpublish(const InterfaceId& id, int port);
 
@@ -68,12 +72,25 @@ class InterfaceStore {
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
 
-/// The column of published ports: "443:8443 80=80". A public port has "=", which older releases
-/// read as ":".
+/// The column `published`: "443:8443 80=80 | 22:22". A public port has "=", which older releases
+/// read as ":". The ports with sources follow a "|", at which older releases stop reading. So they
+/// close these ports, and do not open them to all.
 std::string ToText(const std::vector<PublishedPort>& published);
+/// The column `published_from`: "443:8443 80=80 22:22,192.0.2.0/24,2001:db8::/32".
+std::string ToTextWithSources(const std::vector<PublishedPort>& published);
+/// Reads either column.
 std::vector<PublishedPort> ParsePublished(const std::string& text);
-/// The text of the event.
+/// The texts of the events.
 std::string PublishedMessage(const PublishedPort& port);
+std::string SourcesMessage(const PublishedPort& port);
+
+/// If `published` has `port` with any sources, gives it those of `port`, and returns true.
+bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& port);
+/// Removes the port that forwards like `port` but is not public. Returns whether there was one.
+bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port);
+
+/// kConflict if a node has a release that would ignore a part of `port`.
+Result<void> CheckAllObey(const NodeStore& nodes, const PortSpec& port);
 
 /// An error unless the nodes offer the port, `owner` is granted it, and it is public for nobody.
 /// It stays free until the transaction ends. Lock the owner's networks before.

@@ -28,14 +28,14 @@ constexpr std::int64_t kMaxDnsRecords = 1000;  // of one network
 Result<void> InsertNetwork(Session& session, const Network& network) {
   TRY(session.Execute(
       "INSERT INTO networks (uuid, name, namespace, netblock, provide_dhcp, provide_nat,"
-      " provide_dns, floating_gateway, vni, metadata, reach, any_address, state, created_at, "
-      "updated_at)"
-      " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 'created', UNIX_TIMESTAMP(NOW(6)), "
-      "UNIX_TIMESTAMP(NOW(6)))",
+      " provide_dns, floating_gateway, vni, metadata, reach, any_address, isolated, state,"
+      " created_at, updated_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 'created',"
+      " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       network.uuid, network.name, network.name_space, ToString(network.netblock),
       network.provide_dhcp ? 1 : 0, network.provide_nat ? 1 : 0, network.provide_dns ? 1 : 0,
       network.floating_gateway, network.vni, network.metadata.dump(),
-      fmt::format("{}", fmt::join(network.reach, " ")), network.any_address ? 1 : 0));
+      fmt::format("{}", fmt::join(network.reach, " ")), network.any_address ? 1 : 0,
+      network.isolated ? 1 : 0));
   return {};
 }
 

@@ -96,6 +96,14 @@ inline constexpr Endpoint<PublishRequest, PortView> kPublishPublicGroupPort = {
                 "the namespace; 409 if the nodes do not offer it, or if it is already public.",
      .errors = {403, 409}}};
 
+inline constexpr Endpoint<PortCreate, PortView> kRestrictGroupPort = {
+    {.id = "restrictGroupPort",
+     .method = kPost,
+     .path = "/groups/{ref}/restricted-ports",
+     .summary = "Publish a port of a group for some sources only, or change its sources. A "
+                "published port keeps the fields that the request omits.",
+     .errors = {403, 409}}};
+
 inline constexpr Endpoint<Empty, void> kUnpublishGroupPort = {
     {.id = "unpublishGroupPort",
      .method = kDelete,

@@ -34,6 +34,14 @@ inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishPubl
          "the namespace; 409 if the nodes do not offer it, or if it is already public.",
      .errors = {403, 406, 409}}};
 
+inline constexpr Endpoint<InstancePortCreate, InstancePortView> kRestrictInstancePort = {
+    {.id = "restrictInstancePort",
+     .method = kPost,
+     .path = "/instances/{ref}/restricted-ports",
+     .summary = "Publish a port of an instance for some sources only, or change its sources. A "
+                "published port keeps the fields that the request omits.",
+     .errors = {403, 406, 409}}};
+
 inline constexpr Endpoint<Empty, void> kUnpublishInstancePort = {
     {.id = "unpublishInstancePort",
      .method = kDelete,
@@ -49,7 +57,7 @@ inline constexpr Endpoint<FloatRequest, void> kFloatInterface = {
     {.id = "floatInterface",
      .method = kPost,
      .path = "/interfaces/{uuid}/float",
-     .summary = "Assign a floating address to the interface, or change its open ports",
+     .summary = "Assign a floating address to the interface, or change its open ports and sources",
      .errors = {403, 406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, void> kDefloatInterface = {

@@ -23,12 +23,12 @@ OF_AN_OBJECT = routes("""
     /auth/namespaces/{name} POST/invitations POST/trust DELETE/trust/{other}
     /blobs/{uuid} GET GET/data GET/checksum/{algorithm}
     /groups/{ref} GET|POST|PUT|DELETE GET/events POST/roll POST/undo POST/take
-    /groups/{ref} POST/ports POST/public-ports DELETE/ports/{port}
+    /groups/{ref} POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
     /instances/{ref} GET|PUT|DELETE GET/events GET/usage POST/deleteafter POST/lease POST/rebuild POST/restore POST/undo
     /instances/{ref} POST/agent/put POST/agent/get POST/agent/execute GET/agentoperations POST/password
     /instances/{ref} POST/agent/write POST/agent/read POST/agent/run
     /instances/{ref} GET|DELETE/consoledata GET/vdiconsolehelper GET/screenshot POST/ticket
-    /instances/{ref} GET|POST/interfaces GET|POST/ports POST/public-ports DELETE/ports/{port}
+    /instances/{ref} GET|POST/interfaces GET|POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
     /instances/{ref} GET|POST/snapshot GET|POST/named-snapshots DELETE/named-snapshots/{snapshot}
     /instances/{ref} POST/rebootsoft POST/reboothard POST/poweroff POST/poweroffsoft POST/poweron
     /instances/{ref} POST/pause POST/unpause POST/remove-key

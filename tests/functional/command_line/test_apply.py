@@ -174,7 +174,7 @@ class Recipes(ApplyTest):
 
     def test_a_class(self):
         begin, reset = self.recipe("A class with prepared labs", "lab.yaml", self.empty)
-        self.assertEqual((3, 2), (begin.count("\n"), reset.count("\n")))
+        self.assertEqual((4, 2), (begin.count("\n"), reset.count("\n")))
         self.addCleanup(self.admin.call, "DELETE", "/auth/namespaces/ann")
         self.addCleanup(self.shell, reset.splitlines()[0], self.admin)
         seen = []

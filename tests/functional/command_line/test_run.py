@@ -139,7 +139,7 @@ class FromGroup(RunTest):
     def test_the_agent_adds_a_key_and_the_recipe_runs(self):
         self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", "network", "create", "ci").split()[0][5:])
         (self.here / "ci.sh").write_text("mkdir -p build; echo passed >build/report")
-        self.assertEqual((0, b""), self.job(*manual.commands("CI jobs")[1][2:])[:2])
+        self.assertEqual((0, b""), self.job(*manual.commands("CI jobs")[2][2:])[:2])
         self.assertEqual("passed\n", (self.here / "build/report").read_text())
 
     @slow

@@ -40,7 +40,7 @@ class Call:
         if self.is_("POST /instances/{}/interfaces"):
             return {"network": [self.body["network"]]}
         if self.is_("POST /groups", "POST /groups/{}", "PUT /groups/{}", "POST /groups/{}/roll",
-                    "POST /groups/{}/ports"):
+                    "POST /groups/{}/ports", "POST /groups/{}/restricted-ports"):
             return {**(self.target or {}).get("instance", {}), **self.body.get("instance", {})}
         return {}
 

@@ -12,6 +12,7 @@ from model.requests import FIELDS, changed, one_of
 from model.world import is_stored
 from support.pci import CARD
 
+OFFICE = ["198.51.100.0/24"]
 WITHOUT_STEP = {
     "needs a guest with an agent, a console or a screen: test_agent, test_streams": (
         "POST /instances/{ref}/agent/execute", "POST /instances/{ref}/agent/get", "POST /instances/{ref}/agent/put",
@@ -195,21 +196,26 @@ class AllSteps(GroupSteps):
                                                "ipv4": wanted.get("address", ANY),
                                                "model": wanted.get("model", "virtio")}}
 
-    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat", ports=one_of("all", [22], None))
-    def float(self, ports):
+    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat", ports=one_of("all", [22], None),
+          sources=one_of(None, "all", OFFICE))
+    def float(self, ports, sources):
         nic = self.pick("interfaces")
-        self.call(f"POST /interfaces/{nic['uuid']}/{'float' if ports else 'defloat'}", ports=ports)
+        self.call(f"POST /interfaces/{nic['uuid']}/{'float' if ports else 'defloat'}", ports=ports,
+                  **({"from": sources} if ports else {}))
         address = nic["floating"] or self.get(f"/interfaces/{nic['uuid']}")["floating"] or "some address"
-        return {("interfaces", nic["uuid"]): {"floating": ports and address,
+        admitted = None if sources == "all" else sources or nic.get("from")
+        return {("interfaces", nic["uuid"]): {"floating": ports and address, "from": ports and admitted,
                                               "open_ports": None if ports == "all" else ports}}
 
     @step("POST /instances/{ref}/ports", "DELETE /instances/{ref}/ports/{port}", port=PORTS)
     def publish_or_close(self, port):
         instance, entry = self.pick("instances"), {"port": port, "to": port}
         path = f"/instances/{instance['uuid']}/ports"
-        for nic in (nic for nic in instance["interfaces"] if entry in nic["published"]):
-            self.must(f"DELETE {path}/{port}")
-            return {("interfaces", nic["uuid"]): {"published": [one for one in nic["published"] if one != entry]}}
+        for nic in instance["interfaces"]:
+            others = [one for one in nic["published"] if one["port"] != port]
+            if others != nic["published"]:
+                self.must(f"DELETE {path}/{port}")
+                return {("interfaces", nic["uuid"]): {"published": others}}
         nic = next((nic for nic in instance["interfaces"] if nic["ipv4"]), None)
         taken = not nic or (nic["network_uuid"], port) in self.world.claims() or any(
             group["published"] and (not group["complete"] or nic["network_uuid"] in str(group["instance"]))
@@ -226,6 +232,17 @@ class AllSteps(GroupSteps):
         self.call(f"POST /groups/{group['uuid']}/ports", port=port)
         return {("groups", group["uuid"]): {"published": [{"port": port, "to": port}]}}
 
+    @step("POST /instances/{ref}/restricted-ports", "POST /groups/{ref}/restricted-ports",
+          kind=one_of("interfaces", "groups"), sources=one_of("all", OFFICE))
+    def change_sources(self, kind, sources):
+        one = self.pick(kind, lambda one: self.world.is_kept(kind, one) and one["published"])
+        first, *others = one["published"]
+        owner, place = ((f"groups/{one['uuid']}", {}) if kind == "groups" else
+                        (f"instances/{one['instance_uuid']}", {"network": one["network_uuid"]}))
+        self.call(f"POST /{owner}/restricted-ports", port=first["port"], **place, **{"from": sources})
+        changed = {"port": first["port"], "to": first["to"], **({} if sources == "all" else {"from": sources})}
+        return {(kind, one["uuid"]): {"published": [changed, *others]}}
+
     @step("POST /instances/{ref}/public-ports", "POST /groups/{ref}/public-ports",
           "PUT /auth/namespaces/{name}/public-ports", kind=one_of("instances", "groups"), port=PORTS)
     def ask_for_a_public_port(self, kind, port):
@@ -240,15 +257,15 @@ class AllSteps(GroupSteps):
 
     @step("POST /networks", name=one_of("front", "back"),
           netblock=one_of("10.1.0.0/24", "10.1.0.16/29", "127.0.0.0/24", "auto"),
-          flag=one_of(None, "any_address", "ipv6"))
+          flag=one_of(None, "any_address", "ipv6", "isolated"))
     def create_network(self, name, netblock, flag):
-        any_address, ipv6 = flag == "any_address", flag == "ipv6"
+        any_address, ipv6, isolated = (flag == name for name in ("any_address", "ipv6", "isolated"))
         made = self.call("POST /networks", name=name, netblock=netblock, provide_dns=True, any_address=any_address,
-                         ipv6=ipv6)
+                         ipv6=ipv6, isolated=isolated)
         promise(("netblock6" in made) == ipv6, "only a network with the flag has IPv6", made)
         self.networks[self.owner][name.upper()] = made["uuid"]
         return {("networks", made["uuid"]): {"name": name, "netblock": ANY if netblock == "auto" else netblock,
-                                             "any_address": any_address}}
+                                             "any_address": any_address, "isolated": isolated}}
 
     @step("POST /networks", "PUT /networks/{ref}", is_new=st.booleans())
     def ask_for_lan(self, is_new):
@@ -260,7 +277,7 @@ class AllSteps(GroupSteps):
         return {}
 
     @step("PUT /networks/{ref}/reach", "PUT /auth/namespaces/{name}/reach", of_all=st.booleans(),
-          reach=one_of(None, [], ["192.0.2.0/24", "example.com"]))
+          reach=one_of(None, [], ["192.0.2.0/24", "example.com"], ["internet"]))
     def reach(self, of_all, reach):
         if of_all:
             self.admin("PUT /auth/namespaces/OWNER/reach", reach=reach)
@@ -277,7 +294,8 @@ class AllSteps(GroupSteps):
 
     @step("POST /networks/{ref}/route", "DELETE /networks/{ref}/route/{address}", keep=st.booleans())
     def route(self, keep):
-        path = f"/networks/{self.pick('networks')['uuid']}/route"
+        network = self.pick("networks", lambda one: self.world.is_kept("networks", one) and not one["isolated"])
+        path = f"/networks/{network['uuid']}/route"
         address = self.call(f"POST {path}")
         self.look()
         promise(("outside", address) not in self.world.claims(), "a routed address has one owner", address)

@@ -10,9 +10,10 @@ PLAIN_FIELDS = ("cpus", "memory", "ssh_key", "user_data")
 OWNERS_FIELDS = {
     "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", "devices",
                   *PLAIN_FIELDS),
-    "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "published", "metadata"),
+    "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "from", "published",
+                   "metadata"),
     "networks": ("name", "namespace", "netblock", "provide_nat", "floating_gateway", "metadata", "reach",
-                 "any_address"),
+                 "any_address", "isolated"),
     "groups": ("name", "namespace", "keep", "surge", "instance", "published", "metadata"),
     "artifacts": ("source_url", "max_versions", "versions", "metadata"),
     "auth/namespaces": ("keys", "lesser_keys", "trust", "limits", "metadata", "reach"),
@@ -44,8 +45,10 @@ class World(dict):
         self["nodes"] = {one["name"]: {**one, "uuid": one["name"]} for one in get("/nodes")}
         self.device_holders = [one["instance_uuid"] for one in get("/devices")]
         self.time = time.time()
-        self["interfaces"] = {nic["uuid"]: {**nic, "namespace": one["namespace"]}
+        self["interfaces"] = {nic["uuid"]: {"from": None, **nic, "namespace": one["namespace"]}
                               for one in self["instances"].values() for nic in one["interfaces"]}
+        for network in self["networks"].values():
+            network.setdefault("isolated", False)
         for artifact in self["artifacts"].values():
             artifact["versions"] = [artifact["blobs"][i]["sha256"] for i in sorted(artifact["blobs"], key=int)]
 

@@ -166,6 +166,43 @@ class Connections(ThreeNodes):
         self.assertEqual("goes on", self.fate(kept))
 
     @slow
+    def test_a_connection_ends_with_its_source_also_after_a_move(self) -> None:
+        """The guests are in an isolated network, where they must still get the keepalives of a takeover."""
+        self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
+        network = self.client.call("POST", "/networks", {"name": "cells", "netblock": "auto", "isolated": True})
+        self.addCleanup(self.client.call, "DELETE", "/networks/cells")
+        self.addCleanup(self.client.call, "DELETE", "/instances/cell")
+        self.enterContext(stand_ins.guest(self.nodes[2], self.client, "cell", network))
+        cell = ("h3", "ip", "netns", "exec", "cell")
+
+        def admit(port: int, sources: str, **fields: bool) -> None:
+            self.client.call("POST", "/instances/cell/restricted-ports", {"port": port, "from": sources, **fields})
+
+        def visits() -> dict[int, Connection]:
+            ports = {next(PORTS): address for address in (self.publish_address, self.bed.address("h2"))}
+            for port, address in ports.items():
+                admit(port, self.infra, public=address != self.publish_address)
+            return {port: self.connect(cell, port, ("infra",), address, str(port)) for port, address in ports.items()}
+
+        def end(connections: dict[int, Connection]) -> None:
+            for port, connection in connections.items():
+                admit(port, f"{self.infra},198.51.100.1")
+                self.assertEqual("goes on", self.fate(connection))
+                admit(port, "198.51.100.1")
+            later = self.visit()  # It works only when the gateways have all earlier changes.
+            for sender, _ in connections.values():
+                sender.stdin.write(b"too late\n")
+            self.assertEqual("goes on", self.fate(later))
+            self.assertEqual([], select.select([receiver.stdout for _, receiver in connections.values()], [], [], 0)[0])
+
+        port = next(PORTS)
+        download, resumed = self.connect(("infra",), port, cell, self.infra, str(port)), visits()
+        end(visits())
+        self.move()
+        self.assertEqual("reset", self.fate(download))
+        end(resumed)
+
+    @slow
     def test_a_public_port_answers_at_a_second_address(self) -> None:
         self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
         for host in self.hosts:

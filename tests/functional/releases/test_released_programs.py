@@ -123,3 +123,61 @@ class ReleasedAgentOperations(SfCommands, ThreeNodes):
         ended = self.client.call("GET", f"/agentoperations/{waiting['uuid']}?wait=100")
         self.assertIn("needs a newer node", ended["error_message"])
         self.assertFalse((directory / "ran").exists())
+
+
+@unittest.skipUnless("SF_RELEASED" in os.environ, "a slow variant: tests/run --only upgrade")
+class ReleasedRestrictions(SfCommands, ThreeNodes):
+    prefix, port = "restrictions", 18420
+    hosts = ("h1", "h2")
+    options = ReleasedPrograms.options
+    OFFICE = "203.0.113.0/24"
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = RELEASED / "sf-node"
+        return node
+
+    def restart_as(self, node, program):
+        node.stop()
+        node.program = program
+        node.start()
+
+    def old_sf(self, *words, stdin=""):
+        return subprocess.check_output([RELEASED / "sf", *words], env=self.environment(), input=stdin, text=True,
+                                       timeout=300)
+
+    def test_an_older_node_refuses_them_and_an_older_export_lifts_none(self):
+        self.node, other = self.nodes
+        self.client = self.node.client()
+        if "/instances/{ref}/restricted-ports" in (paths := self.client.call("GET", "/openapi.json")["paths"]):
+            self.skipTest("this release knows them")
+        if "/dry-run" not in paths or "/instances/{ref}/public-ports" not in paths:
+            self.skipTest("this release is too old for the lab file")
+        self.old_sf("apply", "-", stdin=json.dumps({
+            "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24", "reach": ["internet"]}],
+            "instances": [{**BLANK, "name": "box", "ports": [80]}],
+            "groups": [{"name": "web", "keep": 0, "instance": BLANK}]}))
+        commands = ("network create jobs --isolated", "network create out --reach internet",
+                    f"instance publish box 443 --from {self.OFFICE}", f"group publish web 8443 --from {self.OFFICE}",
+                    f"instance float box --from {self.OFFICE}",
+                    f"instance create two 1 128 -d 1 -N network_uuid=front,float=true,from={self.OFFICE}")
+        before = self.old_sf("export")
+        for node in self.nodes:
+            for command in (*commands, "namespace reach system internet"):
+                self.assertIn("older release", self.fails(REFUSED, *command.split()), command)
+            self.assertEqual(before.replace("internet", "internet.", node is other), self.old_sf("export"))
+            self.restart_as(node, "node/sf-node")
+
+        self.assertEqual(["internet."], self.client.call("GET", "/networks/front")["reach"], "it is still a name")
+        for command in commands:
+            self.sf(*command.split())
+        self.sf("apply", "-", "--adopt", stdin=self.sf("export"))
+        older_export = self.old_sf("export")
+        self.assertEqual((4, 0), (self.sf("export").count(self.OFFICE), older_export.count(self.OFFICE)))
+        for program in (self.old_sf, self.sf):
+            self.assertEqual("nothing to change\n", program("apply", "-", stdin=older_export))
+
+        self.restart_as(self.node, RELEASED / "sf-node")
+        self.assertEqual([80], [one["port"] for one in self.client.call("GET", "/instances/box/ports")],
+                         "after a downgrade, a restricted port is closed")

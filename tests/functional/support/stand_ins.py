@@ -16,16 +16,24 @@ from support.client import DEADLINE
 def guest(node, client, name, network, address=None, **fields):
     """Creates an instance and switches it off. Makes the namespace `name` with its addresses, behind a copy of its
     filter. Yields its interface."""
-    bed, host = node.bed, node.host
     wanted = {"network_uuid": network["uuid"], **({"address": address} if address else {})}
     made = client.create(name, placed_on=node.name, network=[wanted], **fields)
     nic = client.wait(made["uuid"], "created")["interfaces"][0]
     client.call("POST", f"/instances/{made['uuid']}/poweroff")
+    with attached(node, name, network, nic):
+        yield nic
+
+
+@contextlib.contextmanager
+def attached(node, name, network, nic):
+    """Makes only the namespace, for an interface whose guest is silent."""
+    bed, host = node.bed, node.host
     tap = f"sf-{nic['uuid'].replace('-', '')[:12]}"
     block = ipaddress.ip_network(network["netblock"])
     table, = (table for table in bed.run(host, "nft", "list ruleset netdev").split("table netdev ")
               if f"chain {tap} " in table)
     kept = "\n".join(re.findall(rf"(?ms)^\t(?:set|chain) {tap}\w* {{.*?^\t}}", table)).replace(tap, f"sf-{name}")
+    kept = re.sub(r".*@allowed.*", "", kept)  # Only the node renews the lease of a group's member.
     bed.run(host, "sh", "-ec", f"""
         ip netns add {name}
         ip link add sf-{name} mtu 1450 type veth peer name eth0 mtu 1450 address {nic['macaddr']} netns {name}
@@ -39,7 +47,7 @@ def guest(node, client, name, network, address=None, **fields):
         bed.run(host, "sh", "-ec", f"ip -n {name} address add {nic['ipv6']}/64 dev eth0 nodad;"
                                    f"ip -n {name} route add default via fe80::1 dev eth0 metric 2000")
     try:
-        yield nic
+        yield
     finally:
         bed.run(host, "sh", "-c",
                 f"nft delete table netdev as_{name}; ip link del sf-{name}; ip netns del {name}; true")

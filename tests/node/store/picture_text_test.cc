@@ -31,7 +31,8 @@ Picture Everything() {
                           .floating = "",
                           .model = "virtio",
                           .version = 3}};
-  instance.interfaces[0].published = {{443, 8443}, {80, 80}};
+  instance.interfaces[0].published = {{443, 8443}, {80, 80, false, {"192.0.2.0/24"}}};
+  instance.interfaces[0].floating_from = {"198.51.100.7/32"};
   instance.interfaces[0].open_ports = {22};
   instance.node = NodeId("h1");
   instance.state = InstanceState::kError;
@@ -44,6 +45,7 @@ Picture Everything() {
   network.uuid = NetworkId("n1");
   network.netblock = Netblock::Parse("10.0.0.0/24").value();
   network.vni = 77;
+  network.isolated = true;
   network.routed = {"192.0.2.7", "192.0.2.9"};
   network.dns_records = {{"db.internal", IpAddress::Parse("10.0.0.9").value()}};
   network.state = NetworkState::kDeleteWait;
@@ -72,7 +74,10 @@ TEST_CASE("Picture: a picture is complete when it is read back") {
   CHECK_FALSE(instance.spec.disks.at(0).bus);
   CHECK(instance.lost_from == InstanceState::kCreated);
   CHECK(instance.interfaces.at(0).ipv4 == "10.0.0.2");
-  CHECK(instance.interfaces.at(0).published == std::vector<PublishedPort>{{443, 8443}, {80, 80}});
+  CHECK(instance.interfaces.at(0).published ==
+        std::vector<PublishedPort>{{443, 8443}, {80, 80, false, {"192.0.2.0/24"}}});
+  CHECK(instance.interfaces.at(0).floating_from == Sources{"198.51.100.7/32"});
+  CHECK(back.networks.at(NetworkId("n1"))->isolated);
   CHECK(instance.interfaces.at(0).open_ports == std::vector{22});
   CHECK(instance.agent == AgentFacts{"ready", 1700000000.25, 1200});
   CHECK(instance.created_at == 1700000000.123456);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/types/reach.h"
 
+#include "node/types/sources.h"
 #include "tests/catch.h"
 
 namespace {
@@ -38,6 +39,61 @@ TEST_CASE("Narrowed: no list widens another one") {
         Reach{"deb.debian.org"});
   CHECK(sf::Narrowed(Of("[]"), bound) == Of("[]"));
   CHECK(sf::Narrowed(Of(R"(["example.com"])"), bound) == Of("[]"));
+}
+
+TEST_CASE("Reach: internet includes all names, but keeps the netblocks beside it") {
+  const Reach reach = Of(R"([" Internet", "example.com", "10.0.5.7", "8.8.8.0/24"])");
+  CHECK(sf::ReachView(reach) == json{"10.0.5.7/32", "8.8.8.0/24", "internet"});
+  CHECK(sf::WithoutInternet(reach) == Reach{"10.0.5.7/32", "8.8.8.0/24"});
+  CHECK(sf::WithoutInternet(Of(R"(["internet"])")) == Of("[]"));
+  CHECK(sf::WithoutInternet({}).empty());
+  CHECK_FALSE(sf::ParseReach({sf::kInternet}));
+}
+
+TEST_CASE("Reach: the host name internet of an older release stays a name, also in an export") {
+  const Reach stored = {"internet"};
+  CHECK(sf::Narrowed(Of(R"(["example.com", "8.8.8.8"])"), stored) == Of("[]"));
+  CHECK(sf::ReachView(stored) == json{"internet."});
+  CHECK(sf::ParseReach(sf::ReachView(stored)).value() == stored);
+}
+
+TEST_CASE("Narrowed: internet allows names, and netblocks without a private address") {
+  const Reach bound = Of(R"(["internet", "10.0.5.0/24"])");
+  const auto [asked, allowed] = GENERATE(table<const char*, const char*>(
+      {{R"(["internet"])", R"(["internet"])"},
+       {R"(["internet", "10.0.0.0/8", "8.8.8.8"])", R"(["internet", "10.0.5.0/24"])"},
+       {R"(["example.com", "8.0.0.0/7"])", R"(["example.com", "8.0.0.0/7"])"},
+       {R"(["8.0.0.0/5"])", R"(["10.0.5.0/24"])"},
+       {R"(["192.168.1.1", "100.0.0.0/8", "169.254.169.254"])", "[]"},
+       {R"(["2001:db8::/32", "fd00::/8"])", R"(["2001:db8::/32"])"},
+       {R"(["::/0"])", "[]"},
+       {"[]", "[]"}}));
+  CHECK(sf::Narrowed(Of(asked), bound) == Of(allowed));
+  CHECK(sf::Narrowed(bound, Of(asked)) == Of(allowed));
+}
+
+TEST_CASE("ParseSources: only the word all lifts a limit") {
+  const auto parse = [](const char* text) { return sf::ParseSources(json::parse(text), "from"); };
+  CHECK(parse("null").value() == std::nullopt);
+  CHECK(parse(R"("all")").value() == sf::Sources());
+  CHECK(parse(R"(["All"])").value() == sf::Sources());
+  CHECK(parse(R"(["203.0.113.0/24, 2001:DB8::1,", " 203.0.113.9"])").value() ==
+        sf::Sources{"2001:db8::1/128", "203.0.113.0/24"});
+  for (const char* wrong :
+       {"[]", R"("")", R"([","])", R"("none")", R"("all,10.0.0.1")", "true", "[7]",
+        R"("example.com")", R"("internet")", R"("10.0.0.1/8")", R"("::1/64")"}) {
+    CAPTURE(wrong);
+    CHECK_FALSE(parse(wrong));
+  }
+}
+
+TEST_CASE("ParseSources: a list has up to 64 entries") {
+  json list;
+  while (list.size() < sf::kMaxSources) list.push_back(fmt::format("10.0.{}.0/25", list.size()));
+  CHECK(sf::ParseSources(list, "from").value().value_or(sf::Sources()).size() == 64);
+  list.push_back("10.1.0.1");
+  CHECK(sf::ParseSources(list, "from").error().message ==
+        "from has 65 entries; at most 64 are allowed");
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/model/interface.h"
+
+namespace sf::control {
+
+/// `where` is the place of the port in its request, such as "ports[0]", or empty.
+Result<PortSpec> ToPortSpec(const PortCreate& request, const std::string& where);
+
+/// Adds the port of a whole request to `ports`. Returns kInvalid if it contradicts one of them.
+Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
+                         std::vector<PortSpec>& ports);
+
+/// If the port is among `present`, it keeps the fields that the request omits.
+Result<PortSpec> ToChangeOfPort(const PortCreate& request,
+                                const std::vector<PublishedPort>& present);
+
+/// Warns of each list of sources that admits more clients than its owner may expect, or that
+/// another way into the same guest bypasses.
+void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,
+                   std::vector<std::string>& warnings);
+/// Does the same for the stored interfaces of `instance`.
+void WarnOfSources(const Context& context, const InstanceId& instance,
+                   std::vector<std::string>& warnings);
+
+}  // namespace sf::control
