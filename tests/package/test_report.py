@@ -109,5 +109,5 @@ def test_it_needs_neither_daemon_nor_database_nor_valid_settings(node: Machine) 
     parts = report(node)
     assert "unknown option 'SQL_PASWORD'" in parts["Settings"]
     assert "[exit status" in parts["Status"]
-    assert "stopping node=first" in parts["Journal of sf-node"]
+    assert "Stopped sf-node.service" in parts["Journal of sf-node"]
     assert f"{MARK}-typo" not in "".join(parts.values())
