@@ -53,7 +53,12 @@ Result<std::string> ReadHttpTarget(const std::string& flag, const std::string& t
 }
 
 Result<void> ApplyWebhookFlags(const NotifyFlags& flags, notify::Webhook& webhook) {
-  if (flags.webhook) webhook = {.url = TRY(ReadHttpTarget("--webhook", *flags.webhook))};
+  if (flags.webhook) {
+    const std::string url = TRY(ReadHttpTarget("--webhook", *flags.webhook));
+    // A new secret for the same server keeps the format.
+    if (OriginOf(url) != OriginOf(webhook.url)) webhook = {};
+    webhook.url = url;
+  }
   if (!flags.format) return {};
   webhook.format = TRY(notify::ParseFormat(Lowered(*flags.format)));
   if (webhook.url.empty()) return Fail(Code::kInvalid, "--format needs --webhook URL");

@@ -72,16 +72,21 @@ std::string Reply::FirstLine() const {
   return line;
 }
 
-/// A server may echo the path of a URL, or only the token in it. Short parts are mostly words.
+/// A server may echo the path of a URL, or only the token in it. Short parts are mostly words,
+/// except for the last one.
 std::vector<std::string> SecretsOfUrl(const std::string& url) {
   constexpr std::size_t kMinTokenBytes = 8;
   const auto part = [&](CURLUPart which) { return PartOfUrl(url.c_str(), which); };
   const std::string path = part(CURLUPART_PATH), query = part(CURLUPART_QUERY);
-  std::vector<std::string> secrets = {path == "/" ? "" : path, query, part(CURLUPART_PASSWORD)};
-  const std::string target = path + "?" + query;
+  const std::string password = part(CURLUPART_PASSWORD);
+  std::vector<std::string> secrets = {path == "/" ? "" : path, query, password};
+  if (!password.empty())
+    secrets.push_back(EncodeBase64(Unescaped(part(CURLUPART_USER) + ":" + password)));
+  const std::string target = query.empty() ? path : path + "?" + query;
   for (std::size_t begin = 0, end = 0; begin < target.size(); begin = end + 1) {
     end = std::min(target.find_first_of("/?&=", begin), target.size());
-    if (end - begin >= kMinTokenBytes) secrets.push_back(target.substr(begin, end - begin));
+    if (end - begin >= kMinTokenBytes || end == target.size())
+      secrets.push_back(target.substr(begin, end - begin));
   }
   for (std::size_t i = secrets.size(); i-- > 0;) secrets.push_back(Unescaped(secrets[i]));
   return secrets;
@@ -104,7 +109,7 @@ int IsStopped(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::stop_token*>(stop)->stop_requested() ? 1 : 0;
 }
 
-Result<void> Transfer(CurlHandle& handle, Reply& reply, const std::stop_token& stop) {
+CURLcode Perform(CurlHandle& handle, Reply& reply, const std::stop_token& stop) {
   constexpr long kTimeoutSeconds = 15;
   handle.Set(CURLOPT_TIMEOUT, kTimeoutSeconds);
   handle.Set(CURLOPT_USERAGENT, "shakenfist");
@@ -113,7 +118,10 @@ Result<void> Transfer(CurlHandle& handle, Reply& reply, const std::stop_token& s
   handle.Set(CURLOPT_XFERINFOFUNCTION, &IsStopped);
   handle.Set(CURLOPT_XFERINFODATA, &stop);
   handle.Set(CURLOPT_NOPROGRESS, 0L);
-  const CURLcode code = curl_easy_perform(handle.curl);
+  return curl_easy_perform(handle.curl);
+}
+
+Result<void> OutcomeOf(CURLcode code, const CurlHandle& handle, const Reply& reply) {
   long status = 0, error = 0;
   curl_easy_getinfo(handle.curl, CURLINFO_RESPONSE_CODE, &status);
   curl_easy_getinfo(handle.curl, CURLINFO_OS_ERRNO, &error);
@@ -145,6 +153,10 @@ Result<void> Transfer(CurlHandle& handle, Reply& reply, const std::stop_token& s
               "the server responded with status {}{}", status, quote);
 }
 
+bool IsTlsOptional(const MailServer& server) {
+  return server.user.empty() && OriginOf(server.url).starts_with("smtp:");
+}
+
 void SetTlsAndLogin(CurlHandle& handle, const MailServer& server) {
   if (!server.user.empty()) {
     handle.Set(CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
@@ -152,7 +164,7 @@ void SetTlsAndLogin(CurlHandle& handle, const MailServer& server) {
     handle.Set(CURLOPT_PASSWORD, server.password.c_str());
     // libcurl would prefer Kerberos and NTLM, which Exchange offers, and then fail.
     handle.Set(CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5");
-  } else if (OriginOf(server.url).starts_with("smtp:")) {
+  } else if (IsTlsOptional(server)) {
     handle.Set(CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_TRY));
     handle.Set(CURLOPT_SSL_VERIFYPEER, 0L);
     handle.Set(CURLOPT_SSL_VERIFYHOST, 0L);
@@ -189,7 +201,7 @@ Result<void> PingUrl(const std::string& url, const std::stop_token& stop) {
   CurlHandle handle;
   handle.Begin(url, {});
   Reply reply(SecretsOfUrl(url));
-  TRY(Transfer(handle, reply, stop));
+  TRY(OutcomeOf(Perform(handle, reply, stop), handle, reply));
   // healthchecks.io responds to the URL of an unknown check with 200.
   if (const std::string line = reply.FirstLine(); line == "OK (not found)")
     return Fail(Code::kNotFound, "the monitor does not know this URL: {}", line);
@@ -205,7 +217,7 @@ Result<void> Post(const std::string& url, std::string_view content_type, const s
   handle.Set(CURLOPT_HTTPHEADER, headers.get());
   handle.Set(CURLOPT_POSTFIELDS, body.c_str());
   Reply reply(SecretsOfUrl(url));
-  return Transfer(handle, reply, stop);
+  return OutcomeOf(Perform(handle, reply, stop), handle, reply);
 }
 
 Result<void> SendMail(const MailServer& server, const Mail& mail, const std::stop_token& stop) {
@@ -226,7 +238,12 @@ Result<void> SendMail(const MailServer& server, const Mail& mail, const std::sto
   Reply reply(SecretsOfLogin(server));
   handle.Set(CURLOPT_HEADERFUNCTION, &Reply::OnSmtpLine);
   handle.Set(CURLOPT_HEADERDATA, &reply);
-  return Transfer(handle, reply, stop);
+  CURLcode code = Perform(handle, reply, stop);
+  if (code == CURLE_SSL_CONNECT_ERROR && IsTlsOptional(server)) {
+    handle.Set(CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_NONE));
+    code = Perform(handle, reply, stop);
+  }
+  return OutcomeOf(code, handle, reply);
 }
 
 }  // namespace sf

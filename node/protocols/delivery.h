@@ -9,8 +9,8 @@
 #include "node/base/result.h"
 
 // One-way messages to an operator's servers. An error quotes the first line of a refusal, without
-// the secrets of the URL or the login. Each call blocks for at most 15 s. If the message was sent
-// by then, the error has outcome_unknown.
+// the secrets of the URL or the login. Each attempt blocks for at most 15 s. If the message was
+// sent by then, the error has outcome_unknown.
 namespace sf {
 
 struct MailServer {
@@ -39,7 +39,7 @@ Result<void> Post(const std::string& url, std::string_view content_type, const s
                   const std::stop_token& stop);
 
 /// smtps:// and a login need TLS with a verified certificate. Otherwise, the mail is encrypted if
-/// the server offers that, with any certificate, as between mail servers (RFC 7435).
+/// that works, with any certificate, as between mail servers (RFC 7435).
 Result<void> SendMail(const MailServer& server, const Mail& mail, const std::stop_token& stop);
 
 }  // namespace sf

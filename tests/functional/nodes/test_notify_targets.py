@@ -48,6 +48,8 @@ class Targets(unittest.TestCase):
             self.assertRegex(self.chat.shown.pop(), TEST_MESSAGE)
         stored, = self.bed.sql(self.node.database, "SELECT value FROM cluster WHERE name = 'notifications'")[0]
         self.assertNotIn("webhook", json.loads(stored), "an older node would post to it in the format of Slack")
+        self.assertIn("(text)", self.notify("--webhook", self.chat.url_of("text") + "2"))
+        self.notify("--webhook", "none")
         self.assertIn("(slack)", self.notify("--webhook", self.chat.url_of("discord")))
         self.assertIn("status 400: {\"message\": \"Cannot send an empty", self.notify("--test", status=1))
         self.notify("--format", "discord", "--test")
@@ -56,14 +58,17 @@ class Targets(unittest.TestCase):
     def test_a_refusal_is_quoted_without_secrets(self) -> None:
         self.assertIn("status 403:  [2Jno hook ***, token ***\n",
                       self.notify("--webhook", self.chat.url_of("rude"), "--test", status=1))
+        url = self.chat.url_of("curious").replace("//", "//me:pw@").replace(TOKEN, "topic")
+        self.assertIn("status 404: no *** for Basic ***\n", self.notify("--webhook", url, "--test", status=1))
         self.assertIn("FAILED: the monitor does not know this URL: OK (not found)",
                       self.notify("--heartbeat", self.chat.url_of("healthchecks"), "--test", status=1))
 
     def test_only_a_relay_without_a_login_may_have_any_certificate(self) -> None:
         servers = Receivers(self.address)
         self.addCleanup(servers.close)
-        self.notify("--mail", LOCAL, "--smtp", servers.relay, "--test")
-        self.assertEqual([(LOCAL, True)], servers.envelopes)
+        for url in (servers.broken_relay, servers.relay):
+            self.notify("--mail", LOCAL, "--smtp", url, "--test")
+        self.assertEqual([(LOCAL, False), (LOCAL, True)], servers.envelopes)
         self.assertIn("status 550: 550 No such user", self.notify("--mail", "gone@example.org", "--test", status=1))
         for url in (servers.exchange, f"smtps://{servers.smtps.rpartition('@')[2]}"):
             self.assertIn("certificate is untrusted", self.notify("--smtp", url, "--test", typed=PASSWORD, status=1))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Mocks of the services that take webhooks and heartbeats. Each follows its vendor's documentation."""
 
+import base64
 import http.server
 import json
 import threading
@@ -84,6 +85,9 @@ class ChatServices(http.server.ThreadingHTTPServer):
 
     def healthchecks(self, _fields: dict, _body: str) -> Response:
         return 200, "OK (not found)"
+
+    def curious(self, _fields: dict, _body: str) -> Response:
+        return 404, f"no topic for Basic {base64.b64encode(b'me:pw').decode()}"
 
     def rude(self, _fields: dict, _body: str) -> Response:
         return 403, f"\x1b[2Jno hook /rude/{TOKEN}, token {TOKEN.replace('%2B', '+')}\nsecond line"

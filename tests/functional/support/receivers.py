@@ -71,6 +71,8 @@ class Receivers:
         self.without_tls = self.listen(None, auth_require_tls=False)
         self.exchange = self.listen(None, Exchange, tls_context=tls).replace(USER, "apikey")
         self.relay = self.listen(None, tls_context=tls).replace(f"{USER}@", "")
+        without_certificate = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.broken_relay = self.listen(None, tls_context=without_certificate).replace(f"{USER}@", "")
         for serve in (self.web.serve_forever, self.loop.run_forever):
             threading.Thread(target=serve, daemon=True).start()
 
