@@ -13,6 +13,7 @@
   <devices>
     <controller type='usb' model='none'/>
     <controller type='virtio-serial'/>
+    <!-- The card is that of an instance. QEMU's own network, which Debian builds in, needs no link on the host. -->
     <interface type='user'>
       <model type='virtio'/>
     </interface>

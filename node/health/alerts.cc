@@ -51,8 +51,8 @@ bool Hides(const Alert& cause, const Alert& symptom) {
   const auto is_symptom = [&](const Condition* one) {
     return one != nullptr && one->name == symptom.name;
   };
-  const bool overlaps = condition->hides_on_all_nodes || cause.subject == symptom.subject ||
-                        cause.subject.empty() || symptom.subject.empty();
+  const std::string& node = symptom.subject.empty() ? symptom.aspect : symptom.subject;
+  const bool overlaps = condition->hides_on_all_nodes || cause.subject == node;
   return overlaps && (std::ranges::any_of(condition->explains, is_symptom) ||
                       std::ranges::any_of(condition->hides, is_symptom));
 }

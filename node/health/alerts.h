@@ -16,8 +16,8 @@ struct Alert {
   std::string subject;  ///< a node, or a tenant's object; empty for the cluster as a whole
   std::string cause;
   bool is_notice = false;
-  /// Tells apart the alerts of one condition and subject: the resource that runs out, or the
-  /// replica that is missing.
+  /// Tells apart the alerts of one condition and subject: the resource that runs out, the replica
+  /// that is missing, or the node of a stuck instance.
   std::string aspect = {};
 
   bool operator==(const Alert&) const = default;

@@ -76,20 +76,6 @@ inline constexpr Condition kMeshBroken{
         "sure that the WireGuard port is open.",
     .has_metric = false};
 
-inline constexpr Condition kMeshLosesFrames{
-    .name = "MeshLosesFrames",
-    .remedy =
-        "Guests on these nodes lose packets. If only small probes pass, repair the link, or give "
-        "all nodes the MTU that it carries: `sudo ip link set NIC mtu MTU`. Otherwise, `sudo "
-        "sf-node check` on both finds blocked ports."};
-
-inline constexpr Condition kPacketLoss{
-    .name = "PacketLoss",
-    .remedy =
-        "Check the cable, the NIC and the switch port there; see `ip -s link`. Until it is fixed, "
-        "requests may be slow on all nodes.",
-    .has_metric = false};
-
 inline constexpr Condition kLanBridgeMissing{
     .name = "LanBridgeMissing",
     .remedy =
@@ -323,7 +309,7 @@ inline constexpr Condition kClockWrong{
         "systemd-timesyncd there, and make sure that it reaches a time server: `timedatectl` shows "
         "whether the clock is synchronized.",
     .has_metric = false,
-    .hides = {&kApiErrors, &kBlobsLackCopies},
+    .hides = {&kApiErrors},
     .hides_on_all_nodes = true};
 
 inline constexpr Condition kDatabaseAway{
@@ -342,6 +328,23 @@ inline constexpr Condition kReplicaDesynced{
         "If `sf instance usage` shows a guest that keeps the disk busy, stop it or set GUEST_IOPS. "
         "Otherwise, look for disk errors in `dmesg` there.",
     .hides = {&kReplicaDegraded}};
+
+inline constexpr Condition kMeshLosesFrames{
+    .name = "MeshLosesFrames",
+    .remedy =
+        "Guests on these nodes lose packets. If only small probes pass, repair the link, or give "
+        "all nodes the MTU that it carries: `sudo ip link set NIC mtu MTU`. Otherwise, `sudo "
+        "sf-node check` on both finds blocked ports.",
+    .hides = {&kApiSlow, &kDatabaseFar}};
+
+inline constexpr Condition kPacketLoss{
+    .name = "PacketLoss",
+    .remedy =
+        "Check the cable, the NIC and the switch port there; see `ip -s link`. Until it is fixed, "
+        "requests may be slow on all nodes.",
+    .has_metric = false,
+    .hides = {&kApiSlow, &kDatabaseFar},
+    .hides_on_all_nodes = true};
 
 inline constexpr Condition kVirtlogdHung{
     .name = "VirtlogdHung",

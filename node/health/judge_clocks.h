@@ -6,8 +6,8 @@
 
 namespace sf::health {
 
-/// Blames each clock that differs from another one, unless a majority agrees with it. So of two
-/// nodes, both are named.
+/// Blames each clock that differs from those of a majority. Without a majority, as of two nodes,
+/// one alert names them all.
 Alerts JudgeClocks(const Reports& reports);
 
 }  // namespace sf::health

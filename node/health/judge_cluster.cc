@@ -91,6 +91,19 @@ void JudgeCapacity(std::string_view resource, std::string_view unit, std::int64_
   alerts.back().aspect = resource;
 }
 
+/// Whether a bad link explains why a living node's report has not come in time.
+bool WasLostOnLink(const ClusterState& cluster, const NodeId& node) {
+  const MemberView* const member = cluster.members.Find(node);
+  if (cluster.reports.at(node).error().code != Code::kTimeout || member == nullptr ||
+      member->state != gossip::MemberState::kAlive)
+    return false;
+  return std::ranges::any_of(cluster.reports, [&](const auto& one) {
+    const Result<Report>& report = one.second;
+    return report && (std::ranges::count(report->lossy_peers, node.value) > 0 ||
+                      std::ranges::count(report->unreached_peers, node.value) > 0);
+  });
+}
+
 void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   std::vector<std::string> serving;
   Capacity used, limit;
@@ -101,10 +114,11 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
     if (node.state == "missing") {
       alerts.push_back(MakeAlert(kNodeSilent, "not responding", name));
     } else if (!report) {
-      alerts.push_back(MakeAlert(
-          kNodeDown,
-          node.state == "created" ? "API not responding: " + report.error().message : "stopped",
-          name));
+      if (!WasLostOnLink(cluster, node.name))
+        alerts.push_back(MakeAlert(
+            kNodeDown,
+            node.state == "created" ? "API not responding: " + report.error().message : "stopped",
+            name));
     } else {
       for (Alert& alert : AlertsIn(*report, name)) AddReported(cluster, std::move(alert), alerts);
       if (!node.mesh_problem.empty())
@@ -145,25 +159,6 @@ void JudgePacketLoss(const ClusterState& cluster, Alerts& alerts) {
   }
 }
 
-/// A bad link slows or stops requests at both of its ends. NodeDown is such a symptom if only a
-/// request has timed out.
-void HideSymptomsOfLinks(const ClusterState& cluster, Alerts& alerts) {
-  std::set<std::string> ends;
-  for (const auto& [node, report] : cluster.reports) {
-    if (!report) continue;
-    for (const auto* const peers : {&report->lossy_peers, &report->unreached_peers}) {
-      for (const std::string& peer : *peers) ends.insert({node.value, peer});
-    }
-  }
-  std::erase_if(alerts, [&](const Alert& alert) {
-    const MemberView* const member = cluster.members.Find(NodeId(alert.subject));
-    const bool is_alive = member != nullptr && member->state == gossip::MemberState::kAlive;
-    return ends.contains(alert.subject) &&
-           (alert.name == kApiSlow.name || alert.name == kDatabaseFar.name ||
-            (alert.name == kNodeDown.name && is_alive));
-  });
-}
-
 void HideSymptoms(Alerts& alerts) {
   std::erase_if(alerts, [causes = alerts](const Alert& symptom) {
     return std::ranges::any_of(causes, [&](const Alert& cause) { return Hides(cause, symptom); });
@@ -201,6 +196,7 @@ void JudgeObjects(const store::Picture& rows, const ClusterView& cluster,
     if (!instance->error_message.empty()) {
       alerts.push_back(MakeAlert(instance->makes_no_progress() ? kNoProgress : kInstancesInError,
                                  fmt::format("instance {}: {}", name, instance->error_message)));
+      alerts.back().aspect = instance->node.value;
     } else if (only && (host == nullptr || host->state >= gossip::MemberState::kUnreachable)) {
       alerts.push_back(
           MakeAlert(kNodeSilent, fmt::format("node {} is not responding", instance->node), name));
@@ -263,6 +259,7 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
   JudgeNodes(cluster, alerts);
   JudgePacketLoss(cluster, alerts);
   std::ranges::move(JudgeClocks(cluster.reports), std::back_inserter(alerts));
+  HideSymptoms(alerts);
   if (cluster.rows_are_stale) {
     JudgeDatabaseOutage(cluster.reports, alerts);
   } else if (secrets_are_changing) {
@@ -273,8 +270,6 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
       alerts.push_back(MakeAlert(kRotationUnfinished,
                                  "still accepts the old secrets after a rotation", node.value));
   }
-  HideSymptomsOfLinks(cluster, alerts);
-  HideSymptoms(alerts);
   return alerts;
 }
 

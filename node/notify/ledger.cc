@@ -44,12 +44,18 @@ AlertsByKey ForOperator(const health::Alerts& alerts) {
   return by_key;
 }
 
-bool IsHiddenBy(const health::Alerts& alerts, const Alert& symptom) {
-  return std::ranges::any_of(alerts, [&](const Alert& cause) {
+/// Whether a check with these results would have missed the `absent` alert.
+bool IsHidden(const Alert& absent, const health::Alerts& alerts,
+              const std::set<std::string>& silent_nodes) {
+  // Which clock is blamed depends on all the others.
+  if (absent.name == health::kClockWrong.name)
+    return !silent_nodes.empty() || std::ranges::count(alerts, absent.name, &Alert::name) > 0;
+  const auto hides = [&](const Alert& cause) {
     // Without the database, nodes cannot judge most of their work.
     const bool lacks_database = cause.name == health::kDatabaseAway.name && cause.subject.empty();
-    return lacks_database || Hides(cause, symptom);
-  });
+    return lacks_database || Hides(cause, absent);
+  };
+  return silent_nodes.contains(absent.subject) || std::ranges::any_of(alerts, hides);
 }
 
 void NotePresence(Incident& incident, const Alert& alert, Seconds elapsed) {
@@ -85,7 +91,8 @@ void CountOutages(Ledger& ledger, Seconds elapsed) {
     // One check may only have met a late response. But gossip has confirmed a silent node.
     const bool is_real =
         incident.present_for > 0 || incident.alert.name == health::kNodeSilent.name;
-    if (!is_real || !incident.IsPresent() || std::exchange(incident.is_confirmed, true)) continue;
+    if (incident.is_confirmed || !incident.IsPresent() || !is_real) continue;
+    incident.is_confirmed = true;
     if (IsNodeOutage(incident.alert) || !is_rebooting) incident.outage_ages.push_back(0);
     if (incident.IsRecurring())
       incident.relapses = std::max(incident.relapses, kRelapsesIfRecurring);
@@ -195,9 +202,7 @@ void Observe(Ledger& ledger, const health::Alerts& alerts,
     if (const auto found = present.find(key); found != present.end()) {
       NotePresence(incident, found->second, elapsed);
     } else {
-      const Alert& alert = incident.alert;
-      NoteAbsence(incident, silent_nodes.contains(alert.subject) || IsHiddenBy(alerts, alert),
-                  elapsed);
+      NoteAbsence(incident, IsHidden(incident.alert, alerts, silent_nodes), elapsed);
     }
   }
   for (const auto& [key, alert] : present) ledger.incidents.try_emplace(key, Incident{alert});

@@ -35,7 +35,7 @@ struct Incident {
   bool is_hidden = false;  ///< It is absent, but the last check could not have found it.
   int relapses = 0;
   std::vector<Seconds> outage_ages = {};  ///< of its outages within the last day
-  bool is_confirmed = false;              ///< This occurrence was more than a blip.
+  bool is_confirmed = false;              ///< Its latest outage was more than one late response.
 
   bool IsPresent() const { return absent_for == 0; }
   bool IsRecurring() const { return outage_ages.size() >= kMinOutages; }

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -52,11 +53,13 @@ Result<void> TestStorage(const std::filesystem::path& storage) {
 }
 
 // libvirt also writes below /etc, but systemd makes that read-only for the daemon.
-Result<void> TestSystemDisks() {
+std::string SystemDiskErrors() {
+  std::string errors;
   for (const char* const directory : {"/", "/var/lib/libvirt/qemu", "/var/log/libvirt/qemu"}) {
-    if (Exists(directory)) TRY(TestDirectory(directory));
+    if (!Exists(directory)) continue;
+    if (const auto written = TestDirectory(directory); !written) errors += written.error().message;
   }
-  return {};
+  return errors;
 }
 
 // If the storage refuses this, TestStorage() marks the node anyway.
@@ -80,7 +83,7 @@ BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesyst
            }),
       system_disks_job_(
           loop, workers, "system disks", kSystemDisksTicks / TestSpeedup(),
-          [this] { return [this, result = TestSystemDisks()] { OnSystemDisksTested(result); }; }),
+          [this] { return [this, errors = SystemDiskErrors()] { OnSystemDisksTested(errors); }; }),
       self_test_job_(loop, workers, "self-test", /*period_ticks=*/0,
                      [this, storage, run = std::move(self_test)] {
                        const Result<void> result = run();
@@ -111,9 +114,8 @@ void BuildCheck::NoteStart(bool succeeded) {
 }
 
 // The self-test decides, because a host may have a read-only root on purpose.
-void BuildCheck::OnSystemDisksTested(const Result<void>& result) {
-  if (system_disks_error_.Changes(result ? "" : result.error().message))
-    self_tests_.NoteSuspicion();
+void BuildCheck::OnSystemDisksTested(const std::string& errors) {
+  if (system_disks_error_.Changes(errors)) self_tests_.NoteSuspicion();
 }
 
 void BuildCheck::StartSelfTestIfDue() {

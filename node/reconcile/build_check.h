@@ -49,7 +49,7 @@ class BuildCheck {
 
  private:
   void OnStorageTested(const Result<void>& result);
-  void OnSystemDisksTested(const Result<void>& result);
+  void OnSystemDisksTested(const std::string& errors);
   void StartSelfTestIfDue();
   void OnSelfTested(const Result<void>& result);
   void Publish();

@@ -18,8 +18,9 @@ using std::chrono::system_clock;
 
 /// The token is dated `ahead` of this node's clock. The report is empty if the node's release makes
 /// no reports.
-Result<health::Report> RequestReport(Context& api, const NodeId& node, system_clock::duration ahead,
-                                     std::chrono::milliseconds timeout) {
+Result<health::Report> RequestReport(Context& api, const NodeId& node,
+                                     system_clock::duration ahead) {
+  constexpr std::chrono::milliseconds kReportTimeout{800};
   http::Request request;
   request.method = "GET";
   request.target = endpoints::kCheckHealth.path;
@@ -30,7 +31,7 @@ Result<health::Report> RequestReport(Context& api, const NodeId& node, system_cl
   const HttpResponse answer = TRY(HttpClient().Request({.url = url,
                                                         .headers = {{"Authorization", token}},
                                                         .trust = {*api.authorities()},
-                                                        .timeout = timeout}));
+                                                        .timeout = kReportTimeout}));
   const auto took = steady_clock::now() - began;
   const auto body = nlohmann::json::parse(answer.body, nullptr, false);
   health::Report report{ReadAnswer<HealthView>(body).value_or(HealthView())};
@@ -42,13 +43,12 @@ Result<health::Report> RequestReport(Context& api, const NodeId& node, system_cl
 }
 
 Result<health::Report> AskOneForHealth(Context& api, const NodeId& node) {
-  using namespace std::chrono_literals;
   if (node == api.self) return health::Report{api.full_health_report(), health::ClockOffset()};
-  const health::Report report = TRY(RequestReport(api, node, 0s, 800ms));
+  const health::Report report = TRY(RequestReport(api, node, /*ahead=*/{}));
   if (!report.clock || report.clock->IsTolerable()) return report;
   // The node may have refused the token for its date, and left out all that only nodes may see.
   const auto ahead = std::chrono::duration_cast<system_clock::duration>(report.clock->Proven());
-  return RequestReport(api, node, ahead, 400ms).value_or(report);
+  return RequestReport(api, node, ahead).value_or(report);
 }
 
 }  // namespace

@@ -8,7 +8,8 @@
 
 namespace sf::api {
 
-/// Asks these nodes for their full reports, all at once. It waits about a second at most.
+/// Asks these nodes for their full reports, all at once. It waits less than a second, or
+/// twice that for a node with a wrong clock.
 health::Reports AskForHealth(Context& api, const std::vector<NodeRecord>& nodes);
 
 /// Asks all nodes, and judges the cluster. It also works while the database is down.

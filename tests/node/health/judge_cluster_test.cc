@@ -93,6 +93,8 @@ TEST_CASE("JudgeCluster: a link that drops large packets is not blamed on the se
   CHECK(cluster.Judge().problems.at(0).name == "NodeDown");
   cluster.ReportOf("n1").unreached_peers = {"n3"};
   CHECK(cluster.Problems() == Lines{"MeshLosesFrames: n1: small"});
+  cluster.reports[NodeId("n3")] = Fail(Code::kUnavailable, "connection refused");
+  CHECK(cluster.Judge().problems.at(0).name == "NodeDown");
 }
 
 TEST_CASE("JudgeCluster: a cause hides its symptoms, but not those of another node") {
@@ -105,6 +107,12 @@ TEST_CASE("JudgeCluster: a cause hides its symptoms, but not those of another no
         Lines{"ReplicaDesynced: n3: slow", "VirtlogdHung: n1: hung", "CannotBuild: n2: no"});
 }
 
+TEST_CASE("Hides: a stuck instance is a symptom only of its own node") {
+  const Alert stuck{.name = "NoProgress", .subject = "", .cause = "instance a/b", .aspect = "n1"};
+  CHECK(Hides(MakeAlert(kVirtlogdHung, "hung", "n1"), stuck));
+  CHECK_FALSE(Hides(MakeAlert(kVirtlogdHung, "hung", "n3"), stuck));
+}
+
 TEST_CASE("JudgeCluster: an outage of the database is one line, and Docker is not blamed") {
   JudgedCluster cluster;
   cluster.rows_are_stale = true;
@@ -113,8 +121,9 @@ TEST_CASE("JudgeCluster: an outage of the database is one line, and Docker is no
         {"DatabaseAway", "away"}, {"CannotServeNetworks", "no"}, {"ApiErrors", "503"}};
   }
   CHECK(cluster.Problems() == Lines{"DatabaseAway: the database is unavailable"});
-  cluster.ReportOf("n3") = {{.figures = {{"database_up", 1}}}};
-  CHECK(cluster.Problems().at(0) == "DatabaseAway: n1, n2: away");
+  cluster.ReportOf("n3") = {{.problems = {{"ApiErrors", "500"}}, .figures = {{"database_up", 1}}}};
+  CHECK(cluster.Problems().front() == "DatabaseAway: n1, n2: away");
+  CHECK(cluster.Problems().back() == "ApiErrors: n3: 500");
 }
 
 TEST_CASE("JudgeCluster: each missing replica is one alert, also beside an older release") {
@@ -132,8 +141,7 @@ TEST_CASE("JudgeCluster: the clocks of the minority are wrong, even if that asks
   cluster.ReportOf("n2").clock = ClockOffset();
   cluster.ReportOf("n3").clock = {-601s, -600s};
   cluster.ReportOf("n3").problems = {{"ApiErrors", "503"}};
-  CHECK(cluster.Problems() == Lines{"ClockWrong: n2: clock is 600 s ahead of that of n3",
-                                    "ClockWrong: n3: clock is 600 s behind that of n2"});
+  CHECK(cluster.Problems() == Lines{"ClockWrong: the clocks of n2, n3 differ by 600 s"});
   cluster.ReportOf("n1").clock = {-600s, -599s};
   CHECK(cluster.Problems() == Lines{"ClockWrong: n2: clock is 599 s ahead of that of n1"});
 }
@@ -144,6 +152,13 @@ TEST_CASE("JudgeCluster: a slow response is no wrong clock") {
   cluster.ReportOf("n2").clock = {-30s, 0s};
   cluster.ReportOf("n3").clock = {4s, 30s};
   CHECK(cluster.Problems().empty());
+}
+
+TEST_CASE("JudgeCluster: a wrong clock does not hide that files lack replicas") {
+  JudgedCluster cluster;
+  cluster.ReportOf("n1") = {{.problems = {{"BlobsLackCopies", "1"}}}, ClockOffset()};
+  cluster.ReportOf("n2").clock = {5s, 5s};
+  CHECK(cluster.Problems().back() == "BlobsLackCopies: n1: 1");
 }
 
 }  // namespace

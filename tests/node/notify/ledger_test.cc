@@ -108,6 +108,15 @@ TEST_CASE("Ledger: a problem that its cause hides is neither open nor resolved")
   CHECK_THAT(TheOnly(replay.Pass(10, {})), Contains(": 2 resolved problems\n"));
 }
 
+TEST_CASE("Ledger: slow requests do not end by packet loss, nor a wrong clock by a tie") {
+  const auto [before, after] =
+      GENERATE(std::pair(Alert{"ApiSlow", "n1", ""}, Alert{"PacketLoss", "n2", ""}),
+               std::pair(Alert{"ClockWrong", "n1", ""}, Alert{"ClockWrong", "", ""}));
+  Replay replay;
+  CHECK(replay.Pass(10, {before}).size() == 1);
+  CHECK_THAT(TheOnly(replay.Pass(60, {after})), !Contains("Resolved"));
+}
+
 TEST_CASE("Ledger: alerts with the same key keep all causes") {
   Replay replay;
   const Alerts alerts = {MakeAlert(health::kNoProgress, "a"), MakeAlert(health::kNoProgress, "b")};
