@@ -97,38 +97,29 @@ bool IsCrowdedOut(const SshCall& call) {
   return call.identities > 0 && CountAgentKeys() + call.identities > kMaxAuthTries;
 }
 
-/// Offers the identities of `call` before the other keys of the ssh-agent. ssh cannot do that in
-/// one connection. Servers penalise refused logins, so identities that are only guessed get a
-/// connection of their own only if they need one.
-Result<int> RunWithIdentitiesFirst(const SshCall& call, bool are_guessed) {
-  const SshCall narrow = call.WithOnlyItsIdentities();
-  if (are_guessed) {
-    const bool needs_narrow = IsCrowdedOut(call) && !TRY(RefusesAllKeys(narrow));
-    return RunSsh((needs_narrow ? narrow : call).Words());
-  }
-  const int status = TRY(RunSsh(narrow.Words()));
-  if (status != kSshFailed || CountAgentKeys() == 0 || !TRY(RefusesAllKeys(narrow))) return status;
-  Warn("trying the keys of your ssh-agent instead");
-  return RunSsh(call.Words());
+/// Whether `call` should leave out the other keys of the ssh-agent. This is decided in advance,
+/// because an exit status does not show whether a command has run.
+Result<bool> NeedsOnlyItsIdentities(const SshCall& call, bool one_fits) {
+  if (IsCrowdedOut(call)) return !TRY(RefusesAllKeys(call.WithOnlyItsIdentities()));
+  // The user's settings may name an agent that sf cannot see.
+  return one_fits && CountAgentKeys() == 0;
 }
 
-/// Offers a person to add their key, if `call` is refused. Returns whether it has added the key, to
-/// the guest and to `call`.
-Result<bool> OfferKey(const ApiClient& client, const Guest& guest, SshCall& call) {
+/// Offers a person to add their key, if `call` is refused. It then adds the key to `call`, too.
+Result<void> OfferKey(const ApiClient& client, const Guest& guest, SshCall& call) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1 || !HasLiveAgent(guest) ||
       (IsCrowdedOut(call) && !TRY(RefusesAllKeys(call.WithOnlyItsIdentities()))) ||
       !TRY(RefusesAllKeys(call)))
-    return false;
+    return {};
   // After a no, a password may still work.
   if (!Confirm(fmt::format("{} rejected all your SSH keys. sf can add your key through the agent.",
                            call.host)))
-    return false;
+    return {};
   const SshKey key = TRY(EnsureOwnKey());
   TRY(call.AddIdentity(key.identity));
   // The local port uses `client` in its own thread.
   ApiClient own(client.settings(), client.listener());
-  TRY(AddKeyByAgent(own, guest.instance.uuid, key.text));
-  return true;
+  return AddKeyByAgent(own, guest.instance.uuid, key.text);
 }
 
 std::string NamedUser(const Arguments& given) {
@@ -179,9 +170,10 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView&
 
   // The keys of an instance are those of its login user.
   const bool is_login_user = user == guest.login.user.value_or(user);
-  bool are_guessed = lacks_key || !(is_login_user || Has(given, "identity"));
-  if (lacks_key && user == guest.login.user) are_guessed = !TRY(OfferKey(client, guest, call));
-  const int status = TRY(RunWithIdentitiesFirst(call, are_guessed));
+  const bool one_fits = Has(given, "identity") || (!lacks_key && is_login_user);
+  if (lacks_key && user == guest.login.user) TRY(OfferKey(client, guest, call));
+  if (TRY(NeedsOnlyItsIdentities(call, one_fits))) call = call.WithOnlyItsIdentities();
+  const int status = TRY(RunSsh(call.Words()));
   if (status == kSshFailed && has_server && lacks_key) {
     if (const std::string why = WhyNoKeyFits(guest); !why.empty()) Warn(why);
   }

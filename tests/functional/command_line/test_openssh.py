@@ -52,9 +52,18 @@ class OpenSsh(RunTest):
         agent = self.enterContext(ssh_agent(1, self.authorize("added")))
         self.sf("ssh", "box", "true", HOME=str(self.here), **agent)
         make_key(self.here / "wrong")
-        self.warns("keys of your ssh-agent instead", "ssh", "-i", str(self.here / "wrong"), "box", "true", **agent)
+        self.sf("ssh", "-i", str(self.here / "wrong"), "box", "true", **agent)
         self.authorize(".ssh/id_ed25519")
         self.sf("ssh", "box", "true", HOME=str(self.here), **self.full)
+
+    @slow
+    def test_a_command_that_replaces_its_key_and_ends_with_255_runs_once(self) -> None:
+        new_key = make_key(self.here / "new").strip()
+        agent = self.enterContext(ssh_agent(1, self.here / "new"))
+        keys = "~/.ssh/authorized_keys"
+        self.addCleanup(self.sf, "instance", "execute", "box", f"mv /tmp/keys {keys}")
+        line = f"echo ran; cp -n {keys} /tmp/keys; echo '{new_key}' >{keys}; exit 255"
+        self.assertEqual("ran\n", self.run_sf("ssh", "box", line, **agent).stdout)
 
     def test_a_job_runs_with_a_full_agent(self) -> None:
         self.assertEqual((0, b"hello\n", ""), self.job(self.image, "--memory", "192", "echo", "hello", **self.full))
