@@ -50,19 +50,22 @@ std::string InSymbols(int mode) {
 }
 
 /// That of the file, unless --mode names another one. The API would read 755 as a decimal number.
-/// Symbols change the mode of an existing target, or else that of the file.
+/// Symbols change the mode of an existing target, or else that of the file. A pipe has no mode to
+/// pass on, so it leaves that of the target.
 Result<json> ModeToUpload(ApiClient& client, const Arguments& given, const std::string& target) {
+  constexpr int kUsualMode = 0644;
   std::error_code ignored;
+  const auto source = std::filesystem::status(Text(given, "file"), ignored);
+  const bool is_file = std::filesystem::is_regular_file(source);
   const int own =
-      static_cast<int>(std::filesystem::status(Text(given, "file"), ignored).permissions() &
-                       std::filesystem::perms::all);
-  const std::string& text = Text(given, "mode");
+      is_file ? static_cast<int>(source.permissions() & std::filesystem::perms::all) : kUsualMode;
+  const std::string text = is_file || Has(given, "mode") ? Text(given, "mode") : "u=u";
   const char* const end = text.data() + text.size();
   if (int mode = own; std::from_chars(text.data(), end, mode, 8).ptr == end) return json(mode);
-  if (text.find_first_of("+-=") == std::string::npos ||
-      TRY(TestInGuest(client, given, "-e", target)))
-    return json(text);
-  return json(InSymbols(own) + "," + text);
+  const bool is_symbolic = text.find_first_of("+-=") != std::string::npos;
+  if (is_symbolic && TRY(TestInGuest(client, given, "! -e", target)))
+    return json(InSymbols(own) + "," + text);
+  return json(text);
 }
 
 struct FileToPut {

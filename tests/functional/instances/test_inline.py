@@ -156,6 +156,9 @@ class Inline(SfCommands, TestCase):
             self.sf("instance", "upload", self.box, source, target, "--mode", "+x")
             self.assertEqual(expected, target.stat().st_mode & 0o777)
             target.chmod(0o640)
+        self.run_sf("--async", "continue", "instance", "upload", self.box, source, target, "--mode", "u+x")
+        self.result("execute", command_line="true")
+        self.assertEqual(0o740, target.stat().st_mode & 0o777)
 
     def test_usual_octal_modes_need_no_zero_in_a_write(self) -> None:
         path = self.files / "file"
@@ -165,9 +168,11 @@ class Inline(SfCommands, TestCase):
             self.assertEqual((mode, digits == "420"), (path.stat().st_mode & 0o777, "Warning" in answer.headers))
 
     def test_sf_uploads_a_pipe(self) -> None:
-        for text in ("x\n", "x" * (LIMIT + 1)):
-            self.sf("instance", "upload", self.box, "/dev/stdin", self.files / "piped", stdin=text)
-            self.assertEqual(text, (self.files / "piped").read_text())
+        target = self.files / "piped"
+        for text, mode in (("x\n", 0o644), ("x" * (LIMIT + 1), 0o640)):
+            self.sf("instance", "upload", self.box, "/dev/stdin", target, stdin=text)
+            self.assertEqual((text, mode), (target.read_text(), target.stat().st_mode & 0o777))
+            target.chmod(0o640)
 
     def test_sf_refuses_a_wrong_mode_at_once(self) -> None:
         path = self.files / "file"
