@@ -225,9 +225,9 @@ std::string WarningAboutCommand(const Words& words) {
   // Warnings end up in logs.
   if (const auto key = std::ranges::find(typed, "--key"); typed.end() - key > 1) key[1] = "KEY";
   return fmt::format(
-      "'{}' went to sf, and not to the guest; to pass it on, quote the command: sf instance "
-      "execute {} {}",
-      read.taken.front(), words[*begin - 1], ShellQuoted(Joined(typed)));
+      "'{}' went to sf, and not to the guest; put sf's flags before the instance, or quote the "
+      "command: {}",
+      read.taken.front(), ShellQuoted(Joined(typed)));
 }
 
 Result<void> CheckHelpTopic(const Words& words) {

@@ -211,13 +211,15 @@ void AddWaysToKeepData(const LabStep& step, std::vector<std::string>& lines) {
     }
   }
   if (changes_keys) {
-    lines.push_back(
-        fmt::format("to keep the data: add a key with sf instance add-key {0} FILE instead, or "
-                    "first remove one with sf instance remove-key {0} FILE",
-                    step.name));
+    lines.push_back(fmt::format(
+        "to keep the data: take a new key out of the file again, and use sf instance add-key {0}; "
+        "for a dropped key, first use sf instance remove-key {0}",
+        step.name));
   }
-  if (!sizes.empty())
-    lines.push_back(fmt::format("to keep the data: {}{}", WayToKeepData(step.name), sizes));
+  if (!sizes.empty()) {
+    lines.push_back(fmt::format("to keep the data: sf instance stop {}, {}{}", step.name,
+                                WayToKeepData(step.name), sizes));
+  }
 }
 
 void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& entry) {

@@ -30,7 +30,8 @@ class DailyWords(RunTest):
 
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
         self.apply(ssh_key=SSH_KEY)
-        self.assertIn("sf instance restore db NAME --memory 256M", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256))
+        self.assertRegex(self.apply("--dry-run", ssh_key=SSH_KEY, memory=256),
+                         "sf instance stop db, .*sf instance restore db NAME --memory 256M")
         second = make_key(self.here / "second")
         self.assertIn("sf instance add-key db", self.apply("--dry-run", ssh_key=f"{SSH_KEY}\n{second}"))
         self.assertNotIn("keep the data", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256, uefi=True))
@@ -60,4 +61,4 @@ class DailyWords(RunTest):
                 (REFUSED, "namespace clean", "all groups, instances, networks, images and snapshots")):
             self.assertIn(expected, self.fails(status, *words.split()))
         done = self.run_sf("instance", "execute", "box", "echo", "one", "--", "two")
-        self.assertIn("execute box 'echo one -- two'", done.stderr)
+        self.assertIn("quote the command: 'echo one -- two'", done.stderr)

@@ -92,7 +92,7 @@ TEST_CASE("WarningAboutCommand: shows the quoting if sf takes a word out of a co
     words.insert(words.begin(), {"instance", "execute", "box"});
     return WarningAboutCommand(words);
   };
-  CHECK_THAT(warning({"false", "--json"}), Catch::Contains("execute box 'false --json'"));
+  CHECK_THAT(warning({"false", "--json"}), Catch::Contains("quote the command: 'false --json'"));
   CHECK_THAT(warning({"echo", "one", "--", "two"}), Catch::Contains("'echo one -- two'"));
   CHECK_THAT(warning({"id", "--key", "secret"}), !Catch::Contains("secret"));
   CHECK(warning({"--json", "--", "false", "--json"}).empty());
