@@ -57,8 +57,8 @@ class ServerWatch {
   /// Each refusal adds an event to the instance.
   static constexpr auto kPauseAfterPenalty = 3s;
 
-  /// A guest can fake a panic, so its server still gets a short attempt.
-  static constexpr auto kGreetingAfterPanic = 3s;
+  /// The node's verdict may be wrong, so the server still gets a short attempt.
+  static constexpr auto kGreetingAfterVerdict = 3s;
 
   Clock::duration Age() const { return Clock::now() - tried_; }
 
@@ -72,14 +72,14 @@ class ServerWatch {
 
   Clock::duration TimeForGreeting(const Guest& guest) const {
     if (!gives_up_early_) return kGreetingPatience;
-    if (guest.login.boot == BootState::kPanicked) return kGreetingAfterPanic;
+    if (!ExplainBoot(guest.instance).empty()) return kGreetingAfterVerdict;
     return std::max<Clock::duration>(absent_since_ + kLongestAbsence - Clock::now(), 1s);
   }
 
   Result<void> CheckMayAnswer(const Guest& guest) const {
     const InstanceView& instance = guest.instance;
-    if (guest.login.boot == BootState::kPanicked)
-      return Fail(Code::kTimeout, "{}: {}", instance.name, ExplainBoot(instance));
+    if (const std::string verdict = ExplainBoot(instance); !verdict.empty())
+      return Fail(Code::kTimeout, "{}: {}", instance.name, verdict);
     if (guest.login.boot != BootState::kComplete || Clock::now() - absent_since_ < kLongestAbsence)
       return {};
     const std::string ref = ReferenceTo(instance.name_space, instance.name);

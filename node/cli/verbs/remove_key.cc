@@ -8,6 +8,7 @@
 
 #include "node/base/json_text.h"
 #include "node/base/text.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
@@ -40,8 +41,8 @@ bool MayGetAgent(const InstanceView& instance) {
   if (IsUnderConstruction(instance.state)) return true;
   if (instance.state != InstanceState::kCreated || instance.power_state != PowerState::kOn)
     return false;
-  const BootState boot = instance.login.value_or(LoginView()).boot;
-  return boot != BootState::kPanicked && (boot != BootState::kComplete || instance.has_agent);
+  if (!ExplainBoot(instance).empty()) return false;
+  return instance.has_agent || instance.login.value_or(LoginView()).boot != BootState::kComplete;
 }
 
 /// Repeats the request while the guest boots. Returns the agent's operation.

@@ -102,6 +102,7 @@ Result<void> CheckAgentIsReady(const Instance& instance) {
   const char* why = "";
   if (!instance.spec.has_agent)
     why = "; its config drive does not install an agent, so its image must include one";
+  if (instance.login.boot == BootState::kSilent) why = "; this boot has printed nothing";
   if (instance.login.boot == BootState::kPanicked) why = "; its console shows a kernel panic";
   return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
                                               instance.uuid, state, why));

@@ -62,6 +62,7 @@ void BootWatch::ReadConsole(std::string_view text, Time now) {
 }
 
 void BootWatch::NoteOwnReboot() {
+  if (facts_.boot == BootState::kComplete) if_not_rebooted_ = facts_.boot;
   has_own_agent_ = false;
   if_not_stopped_ = BootState::kUnknown;
   if (facts_.boot != BootState::kStopping) facts_.boot = BootState::kUnknown;
@@ -74,6 +75,10 @@ void BootWatch::NoteSignOfLife() {
 
 void BootWatch::Hear(const json& packet, Time now) {
   NoteSignOfLife();
+  // A new agent begins with agent-start.
+  const auto before = std::exchange(if_not_rebooted_, std::nullopt);
+  if (before && facts_.boot == BootState::kUnknown && TextAt(packet, "command") == "pong")
+    facts_.boot = before;
   if (packet.value("config_drive_agent", json()) == true) return HearOwnAgent(packet, now);
   const std::string command = TextAt(packet, "command");
   if (command == "agent-start") {
@@ -106,6 +111,7 @@ void BootWatch::Reset() {
   signs_ = {};
   has_own_agent_ = false;
   verdict_.reset();
+  if_not_rebooted_.reset();
   silent_for_.emplace();
 }
 

@@ -54,6 +54,8 @@ class BootWatch {
   LoginFacts facts_;  ///< without the verdict
   std::optional<BootState> verdict_;
   bool uses_console_ = false;
+  /// The state before the console showed a reboot. It returns if the same agent still answers.
+  std::optional<BootState> if_not_rebooted_;
   /// How long this boot has run without a sign. It is unset once there was one.
   std::optional<Time::duration> silent_for_;
   Time last_tick_;

@@ -65,6 +65,7 @@ class BrokenGuest(RunTest):
         self.assertNotIn("This boot", self.client.console(self.box) + self.sf("instance", "consoledata", "box"))
         self.wait_boot("silent")
         self.assertRegex(self.shown("instance", "show", "box"), "Boot: +silent: .*screenshot")
+        self.assertIn("printed nothing", self.fails(255, "ssh", "box", "true", SHAKENFIST_ASYNC="pause"))
 
 
 class Tiny(BrokenGuest):

@@ -138,6 +138,15 @@ TEST_CASE("BootWatch: a boot is silent if an earlier one was not, and only runni
   CHECK(watch.facts().boot == kUnknown);
 }
 
+TEST_CASE("BootWatch: the words of a reboot count only if the agent has restarted") {
+  const bool restarts = GENERATE(false, true);
+  BootWatch watch({kComplete}, kNow);
+  watch.ReadConsole("reboot: Restarting system\n", kNow);
+  if (restarts) watch.Hear({{"command", "agent-start"}}, kNow);
+  watch.Hear({{"command", "pong"}}, kNow);
+  CHECK(watch.facts().boot == (restarts ? kUnknown : kComplete));
+}
+
 TEST_CASE("BootWatch: a guest without a serial console is never called silent") {
   BootWatch watch({}, kNow);
   watch.Hear(Done(), kNow);
