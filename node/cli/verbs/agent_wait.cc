@@ -26,9 +26,15 @@ std::string FirstCommandField(const AgentOperationView& operation, const char* f
   return operation.commands.empty() ? "" : TextAt(operation.commands.front(), field);
 }
 
+/// Returns the verb for which the node has written the command; empty for a user's own command.
+std::string PurposeOf(const AgentOperationView& operation) {
+  if (!FirstCommandField(operation, "password_hash").empty()) return "password";
+  return FirstCommandField(operation, "purpose");
+}
+
 /// "execute tail -f /var/log/syslog"
 std::string Describe(const AgentOperationView& operation) {
-  if (!FirstCommandField(operation, "password_hash").empty()) return "password";
+  if (std::string purpose = PurposeOf(operation); !purpose.empty()) return purpose;
   const std::string what =
       FirstCommandField(operation, "commandline") + FirstCommandField(operation, "path");
   return fmt::format("{} {:.60}", FirstCommandField(operation, "command"),
@@ -47,17 +53,20 @@ class QueueCheck {
     const auto instance = client_.Call(endpoints::kGetInstance, {operation.instance_uuid});
     const auto queue = client_.Call(endpoints::kListAgentOperations, {operation.instance_uuid});
     if (!instance || !queue || queue->empty()) return {};
-    TRY(CheckCanBegin(*instance));
+    TRY(CheckCanBegin(*instance, waited));
     if (queue->front().uuid != operation.uuid) NameOperationAhead(*instance, queue->front());
     return {};
   }
 
  private:
-  static Result<void> CheckCanBegin(const InstanceView& instance) {
-    std::string why;
+  /// An agent may be silent because its guest boots. Otherwise it gets the client's patience.
+  Result<void> CheckCanBegin(const InstanceView& instance, Elapsed waited) {
+    const bool has_booted = instance.login && instance.login->boot == BootState::kComplete;
+    if (!has_booted || instance.agent_state.starts_with("ready")) alive_ = waited;
+    std::string why = ExplainBoot(instance);
+    if (waited - alive_ > client_.patience()) why = "it is " + instance.agent_state;
     if (instance.power_state == PowerState::kOff || instance.power_state == PowerState::kPaused)
       why = fmt::format("it is {}", ToString(instance.power_state));
-    if (instance.login && instance.login->boot == BootState::kPanicked) why = ExplainBoot(instance);
     if (why.empty()) return {};
     return Because(Reason::kAgentNotReady,
                    Fail(Code::kNotReady, "the agent in {} cannot respond: {}", instance.name, why));
@@ -76,13 +85,14 @@ class QueueCheck {
   ApiClient& client_;
   const Progress& progress_;
   Elapsed checked_{};
+  Elapsed alive_{};
   std::string ahead_;
   int checks_ = 0;
 };
 
 std::string FateOfBegun(const AgentOperationView& operation) {
   const std::string command = FirstCommandField(operation, "command");
-  if (!FirstCommandField(operation, "password_hash").empty())
+  if (PurposeOf(operation) == "password")
     return "it had begun, so the old password may no longer work";
   if (command == "execute") return "it had begun, and the command goes on in the guest";
   if (command == "run") return "it had begun, and the command is killed";
@@ -103,7 +113,9 @@ Result<CompletedOperation> AwaitOperation(ApiClient& client, AgentOperationView 
     if (operation.state == kComplete) return true;
     if (operation.state == kError || operation.state == kDeleted) {
       return Fail(Code::kConflict, "agent operation {}: {}", operation.uuid,
-                  operation.state == kError ? operation.error_message.value_or("") : state);
+                  operation.state == kError
+                      ? operation.error_message.value_or("")
+                      : "deleted; a plain command that had begun goes on in the guest");
     }
     if (!std::exchange(completed.answer, "").empty()) answered = waited;
     if (waited - answered >= patience) {
@@ -149,12 +161,15 @@ Result<CompletedOperation> ExecuteAndWait(ApiClient& client, const std::string& 
 Result<std::string> CancelOperation(ApiClient& client, const std::string& uuid) {
   const AgentOperationView before = TRY(client.Call(endpoints::kGetAgentOperation, {uuid}));
   if (before.state == kComplete || before.state == kError || before.state == kDeleted)
-    return fmt::format("'{}' had already ended", Describe(before));
+    return fmt::format(
+        "'{}' had already ended{}", Describe(before),
+        PurposeOf(before) == "password" ? ", so the old one may no longer work" : "");
   const AgentOperationView deleted = TRY(client.Call(endpoints::kDeleteAgentOperation, {uuid}));
   // Each change of the state counts, so the version shows if it has begun between the two requests.
   const bool has_begun = before.state == kExecuting || deleted.version > before.version + 1;
-  return fmt::format("cancelled '{}'; {}", Describe(before),
-                     has_begun ? FateOfBegun(before) : "it had not begun");
+  if (has_begun) return fmt::format("cancelled '{}'; {}", Describe(before), FateOfBegun(before));
+  return fmt::format("cancelled '{}'; it had not begun{}", Describe(before),
+                     PurposeOf(before) == "remove-key" ? ", so the guest keeps the key" : "");
 }
 
 }  // namespace sf::cli

@@ -134,10 +134,12 @@ Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
 }
 
 Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
-                                      const std::string& command_line) {
+                                      const std::string& command_line, std::string_view purpose) {
   TRY(CheckAgentIsReady(instance));
   TRY(CheckGuestArgument(command_line, "command_line", kMaxCommandLine));
-  return AskAgent(context, instance, {ExecuteCommand(command_line)});
+  nlohmann::json command = ExecuteCommand(command_line);
+  if (!purpose.empty()) command["purpose"] = purpose;
+  return AskAgent(context, instance, {std::move(command)});
 }
 
 Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,

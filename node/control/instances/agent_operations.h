@@ -21,8 +21,10 @@ Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
 Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
                                     const std::string& path);
 
+/// `purpose` names a command that the node has written, for people who see the operation.
 Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
-                                      const std::string& command_line);
+                                      const std::string& command_line,
+                                      std::string_view purpose = {});
 
 // An older node would neither understand these three, nor erase their input.
 

@@ -81,6 +81,16 @@ class KeySet {
 
   bool IsIn(std::string_view text) const { return !NamesIn(text).empty(); }
 
+  /// The owner of a key that was pasted in part must not believe that it is gone.
+  Result<void> CheckNoneIsCutOff(std::string_view settings) const {
+    constexpr std::size_t kShortestKey = 68;  // Ed25519
+    for (const auto& key : keys_) {
+      if (key.data.size() < kShortestKey && !HasWholeKey(settings, key.data))
+        return WrongField("ssh_key", "has only the beginning of a public key");
+    }
+    return {};
+  }
+
   /// `user_data` is base64.
   bool IsInUserData(const std::string& user_data) const {
     return IsIn(DecodeBase64(user_data).value_or(""));
@@ -193,6 +203,7 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
 
   const std::string given = instance.spec.ssh_key.value_or("");
   const KeySet keys(*lines, given);
+  TRY(keys.CheckNoneIsCutOff(given));
   KeyRemovalView removal{.was_in_settings = keys.IsIn(given), .removed_keys = keys.NamesIn(given)};
   if (removal.was_in_settings) {
     TRY(store::RecordRemainingSshKeys(context.store.database, context.store.events, instance,
@@ -201,8 +212,10 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
   WarnOfOwnSettings(request, instance, keys);
   TRY(WarnOfEarlierDisks(context, request, instance));
   TRY(WarnOfOtherObjects(context, request, instance, keys));
-  if (CheckAgentIsReady(instance))
-    removal.operation_uuid = TRY(ExecuteInGuest(context, instance, keys.GuestCommand())).uuid.value;
+  if (CheckAgentIsReady(instance)) {
+    removal.operation_uuid =
+        TRY(ExecuteInGuest(context, instance, keys.GuestCommand(), "remove-key")).uuid.value;
+  }
   return removal;
 }
 

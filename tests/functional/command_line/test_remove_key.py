@@ -6,9 +6,10 @@ import subprocess
 
 from support.case import user_data
 from support.client import SSH_KEY
-from support.cluster import BOOT, slow
+from support.cluster import BOOT, SF, slow
 from support.run_case import RunTest
 from support.sf_program import USAGE
+from support.ssh_agent import make_key
 
 TYPE_ONLY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5"  # Every key of the type begins like this.
 
@@ -59,7 +60,7 @@ class RemoveKey(RunTest):
     def test_only_whole_keys_match_and_a_line_may_have_several(self) -> None:
         self.create("box", ssh_key=f"{SSH_KEY} bob\n{self.key}")
         self.assertEqual(2, self.typed("instance", "show", "box")[1].count("SSH key:"))
-        self.assertIn("is not in the settings", self.run_sf("instance", "remove-key", "box", TYPE_ONLY).stderr)
+        self.assertIn("only the beginning", self.run_sf("instance", "remove-key", "box", TYPE_ONLY).stderr)
         line = self.sf("--simple", "instance", "show", "box").partition("ssh_key:")[2].splitlines()[0]
         removed = self.client.call("POST", "/instances/box/remove-key", {"ssh_key": line})["removed_keys"]
         self.assertEqual(["bob", "ann"], [name.split()[-1] for name in removed])
@@ -70,12 +71,25 @@ class RemoveKey(RunTest):
         self.addCleanup(self.sf, "group", "delete", "herd")
         self.assertIn("replaces it with fresh disks", self.run_sf("instance", "remove-key", "herd-1", self.key).stderr)
 
+    def check_queued_removal(self) -> None:
+        """A signal leaves the operation in the queue, and its cancellation says what that means."""
+        self.client.call("POST", "/instances/box/agent/execute", {"command_line": "sleep 900"})
+        with subprocess.Popen([SF, "instance", "remove-key", "box", make_key(self.here / "third")], text=True,
+                              env=self.environment(), stderr=subprocess.PIPE) as process:
+            self.assertIn("waiting for 'execute sleep 900'", process.stderr.readline())
+            process.terminate()
+            self.assertIn("continues in the background", process.stderr.read())
+        queued = self.client.call("GET", "/instances/box/agentoperations")[1]["uuid"]
+        self.assertIn("the guest keeps the key", self.sf("instance", "cancel", "box", queued))
+        self.sf("instance", "cancel", "box")
+
     @slow
     def test_the_key_logs_in_to_no_account_and_a_rebuild_does_not_bring_it_back(self) -> None:
         self.create("box", self.tiny, memory=128, side_channels=["sf-agent"], ssh_key=f"{SSH_KEY}\n{self.key}",
                     network=[{"network_uuid": "default"}])
         # The guest still boots.
-        self.warns("box does not have this key", "instance", "remove-key", "box", TYPE_ONLY)
+        self.warns("box does not have this key", "instance", "remove-key", "box", make_key(self.here / "other"))
+        self.check_queued_removal()
         self.assertEqual(0, self.log_in().returncode)
         other = "/run/a b/.ssh/authorized_keys"
         self.sf("instance", "execute", "box", f"""echo 'other:x:7:8::/run/a b:/bin/sh' >>/etc/passwd
