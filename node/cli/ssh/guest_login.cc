@@ -13,6 +13,7 @@
 #include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
+#include "node/types/error.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
@@ -110,9 +111,9 @@ class ServerWatch {
       return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
     const bool was_penalised = is_penalised();
     last_error_ = error.message;
-    // A refusal is an answer, and an outage of the cluster says nothing about the guest.
-    if (is_penalised() || last_error_.ends_with("refused") || error.code == Code::kUnavailable)
-      absent_since_ = tried_;
+    // Only errors of the API have a reason, and they say nothing about the guest.
+    const bool is_outage = error.code == Code::kUnavailable || error.reason != Reason::kUnset;
+    if (is_outage || is_penalised() || last_error_.ends_with("refused")) absent_since_ = tried_;
     if (is_penalised() && !was_penalised && patience_ > 0s)
       Warn(fmt::format("waiting for {}: {}", guest.instance.name, kSshPenalty));
     return false;
