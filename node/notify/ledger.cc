@@ -170,9 +170,13 @@ bool HasResolvedProblem(const Ledger& ledger, const AlertsByKey& reported) {
 }  // namespace
 
 void Merge(Ledger& ledger, const Ledger& other, Seconds now) {
-  if (Age(other.checked_at, now) < Age(ledger.checked_at, now)) {
+  // An older node may be checking too, for another channel.
+  const bool is_better =
+      ledger.has_aspects && !other.has_aspects && Age(ledger.checked_at, now) <= 2 * kCheckPeriod;
+  if (!is_better && Age(other.checked_at, now) < Age(ledger.checked_at, now)) {
     ledger.checked_at = other.checked_at;
     ledger.incidents = other.incidents;
+    ledger.has_aspects = other.has_aspects;
   }
   const auto age = [now](const ChannelLog& log) {
     return std::pair(Age(log.sent_at, now), Age(log.reminded_at, now));
@@ -197,6 +201,7 @@ void Observe(Ledger& ledger, const health::Alerts& alerts,
              const std::set<std::string>& silent_nodes, Seconds now) {
   const Seconds elapsed = std::clamp<Seconds>(now - ledger.checked_at, 1, 2 * kCheckPeriod);
   ledger.checked_at = now;
+  ledger.has_aspects = true;
   const AlertsByKey present = ForOperator(alerts);
   for (auto& [key, incident] : ledger.incidents) {
     if (const auto found = present.find(key); found != present.end()) {

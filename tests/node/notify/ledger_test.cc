@@ -135,6 +135,15 @@ TEST_CASE("Ledger: a problem that 57e6b11d has reported is not new") {
              Contains("Resolved:\n- NearlyFull: no disk\n\nStill open:\n- NearlyFull: no cpus\n"));
 }
 
+TEST_CASE("Ledger: an older node's checks replace ours only if we have stopped checking") {
+  Replay replay;
+  replay.Pass(2, {NearlyFull("cpus")});
+  Merge(replay.ledger, {.checked_at = replay.now + 10}, replay.now + kCheckPeriod);
+  CHECK(replay.ledger.incidents.size() == 1);
+  Merge(replay.ledger, {.checked_at = replay.now + 90}, replay.now + 100);
+  CHECK(replay.ledger.incidents.empty());
+}
+
 /// A fault that comes and goes, and what the reader of the messages knows about it.
 struct Rhythm {
   Alert alert;
