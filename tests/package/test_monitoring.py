@@ -87,8 +87,9 @@ def test_prometheus_scrapes_by_the_manual(cluster: list[Machine]) -> None:
 
 def test_postfix_with_its_default_certificate_accepts_a_mail(cluster: list[Machine]) -> None:
     sender, _, relay = cluster
+    # An image may have the package ssl-cert without its key. Postfix would then be installed without TLS.
+    relay.run("make-ssl-cert generate-default-snakeoil")
     install_server(relay, "postfix")
-    does("it has its default certificate", relay, "make-ssl-cert generate-default-snakeoil")  # Images lack the key.
     does("it takes mail for root, and cannot relay", relay,
          "postconf mydestination=school.example default_transport=error relay_transport=error "
          "smtpd_tls_received_header=yes && systemctl restart postfix")
