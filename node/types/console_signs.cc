@@ -24,6 +24,12 @@ bool HasWords(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return std::isalnum(c) != 0; });
 }
 
+/// Whether `line`, which may be incomplete, begins with a time like [   12.3].
+bool MayBeKernelMessage(std::string_view line) {
+  const std::size_t end = line.find_first_not_of(" .0123456789", 1);
+  return line.starts_with('[') && (end == std::string_view::npos || line[end] == ']');
+}
+
 /// Returns the position behind the line with the last words of the newest kernel that has ended.
 std::size_t EndOfLastReboot(std::string_view log) {
   std::size_t last = 0;
@@ -53,7 +59,11 @@ void ConsoleSigns::Read(std::string_view text) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     line_ += text.substr(0, std::min(end, kLongestLine - line_.size()));
     has_prompt_ = has_prompt_ || Mentions(line_, kPrompt);
-    if (HasWords(line_)) ends_with_panic_ = ends_with_reboot_ = false;
+    if (HasWords(line_)) {
+      ends_with_reboot_ = false;
+      // A halted kernel still handles interrupts, and may log them.
+      if (!MayBeKernelMessage(line_)) ends_with_panic_ = false;
+    }
     if (end == text.size()) return;
     ReadKernelLine(line_);
     ReadLine(line_);

@@ -30,6 +30,16 @@ AgentTalk::Power PowerOf(const InstanceId& id, const Actual& actual) {
                                                 : AgentTalk::Power::kRunning;
 }
 
+/// Returns the end of `log` if the present boot has halted there, and otherwise nothing.
+std::string MissedPanic(const std::filesystem::path& log) {
+  constexpr std::size_t kBytes = 4096;
+  const std::size_t bytes = std::min(kBytes, compute::ConsoleBytesSinceStart(log).value_or(kBytes));
+  const std::string end = compute::ReadConsole(log, static_cast<std::int64_t>(bytes)).value_or("");
+  ConsoleSigns signs;
+  signs.Read(end);
+  return signs.ends_with_panic() ? end : "";
+}
+
 tl::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "the agent is not responding"); }
 
 }  // namespace
@@ -70,6 +80,7 @@ Agents::Session::Session(const AgentGuest& guest)
   if (recorded_login.boot == BootState::kComplete ||
       (is_off && !recorded_login.host_keys.empty())) {
     if (console.Skip() > 0) boot.AssumeConsole();
+    if (!is_off) boot.ReadConsole(MissedPanic(guest.console_log), Clock::now());
   } else if (const std::string earlier = console.ReadBeforeStart(); !earlier.empty()) {
     boot.ReadConsole(earlier, Clock::now());
     boot.Reset();

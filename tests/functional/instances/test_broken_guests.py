@@ -96,6 +96,21 @@ class Tiny(BrokenGuest):
 
 
 @slow
+class Restarts(BrokenGuest):
+    on_victim = True
+
+    def test_a_panic_while_the_daemon_is_down_is_noticed(self) -> None:
+        self.execute(f"(sleep 10; {PANIC.format(seconds=0)}) >/dev/null 2>&1 &")
+        self.node.stop()
+        log = self.node.folder(self.box) / "console.log"
+        try:
+            wait_for(lambda: b"end Kernel panic" in log.read_bytes(), 30, "the guest panics")
+        finally:
+            self.node.start()
+        self.wait_boot("panicked")
+
+
+@slow
 class Debian(BrokenGuest):
     guest_name, memory, boot_seconds = "debian13", 768, BOOT_SECONDS
 

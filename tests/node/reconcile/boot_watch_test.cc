@@ -109,6 +109,7 @@ TEST_CASE("BootWatch: a panic lasts until the next sign of life") {
   BootWatch watch({}, kNow);
   watch.Hear(Done(), kNow);
   watch.ReadConsole(kPanic, kNow);
+  watch.ReadConsole("[   99.1] random: crng init done\r\n", kNow);
   watch.ExpectStop(kNow);
   watch.Tick(kNow + 1h);
   CHECK(watch.facts().boot == kPanicked);
