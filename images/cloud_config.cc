@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
+#include <utility>
 
 #include "node/base/text.h"
 
@@ -39,18 +41,53 @@ bool IsTolerated(std::string_view text, const yaml_parser_t& parser) {
          parser.problem_mark.column > IndentOf(LineAt(text, parser.context_mark.line));
 }
 
+std::string At(const yaml_mark_t& mark, std::string_view problem) {
+  return fmt::format("line {}, column {}: {}", mark.line + 1, mark.column + 1, problem);
+}
+
 std::string Describe(std::string_view text, const yaml_parser_t& parser) {
   const std::string_view line = LineAt(text, parser.problem_mark.line);
   const bool has_tab = line.substr(IndentOf(line)).starts_with('\t');
-  return fmt::format(
-      "line {}, column {}: {}", parser.problem_mark.line + 1, parser.problem_mark.column + 1,
-      has_tab ? "a tab indents this line, but YAML allows only spaces" : parser.problem);
+  return At(parser.problem_mark,
+            has_tab ? "a tab indents this line, but YAML allows only spaces" : parser.problem);
 }
 
-int ChangeOfDepth(yaml_event_type_t type) {
-  if (type == YAML_MAPPING_START_EVENT || type == YAML_SEQUENCE_START_EVENT) return 1;
-  return type == YAML_MAPPING_END_EVENT || type == YAML_SEQUENCE_END_EVENT ? -1 : 0;
+// NOLINTBEGIN(cppcoreguidelines-pro-type-union-access,cppcoreguidelines-pro-type-reinterpret-cast)
+
+std::string AnchorOf(const yaml_event_t& event) {
+  const yaml_char_t* anchor = nullptr;
+  if (event.type == YAML_ALIAS_EVENT) anchor = event.data.alias.anchor;
+  if (event.type == YAML_SCALAR_EVENT) anchor = event.data.scalar.anchor;
+  if (event.type == YAML_SEQUENCE_START_EVENT) anchor = event.data.sequence_start.anchor;
+  if (event.type == YAML_MAPPING_START_EVENT) anchor = event.data.mapping_start.anchor;
+  return anchor == nullptr ? "" : reinterpret_cast<const char*>(anchor);
 }
+
+// NOLINTEND(cppcoreguidelines-pro-type-union-access,cppcoreguidelines-pro-type-reinterpret-cast)
+
+/// Finds the mistakes that a parser of events does not see.
+class Structure {
+ public:
+  std::optional<std::string> Add(const yaml_event_t& event) {
+    const yaml_event_type_t type = event.type;
+    if (type == YAML_DOCUMENT_START_EVENT && std::exchange(has_document_, true))
+      return At(event.start_mark, "a second document begins");
+    if (type == YAML_SEQUENCE_START_EVENT && depth_ == 0)
+      return At(event.start_mark, "expected keys, like packages:, but found a list");
+    if (anchors_.insert(AnchorOf(event)).second && type == YAML_ALIAS_EVENT)
+      return At(event.start_mark, "undefined alias; quote a value that begins with *");
+    if (type == YAML_MAPPING_START_EVENT || type == YAML_SEQUENCE_START_EVENT) ++depth_;
+    if (type == YAML_MAPPING_END_EVENT || type == YAML_SEQUENCE_END_EVENT) --depth_;
+    return std::nullopt;
+  }
+
+  int depth() const { return depth_; }
+
+ private:
+  bool has_document_ = false;
+  int depth_ = 0;
+  std::set<std::string> anchors_;
+};
 
 }  // namespace
 
@@ -63,16 +100,16 @@ std::optional<std::string> FindCloudConfigError(std::string_view user_data) {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): libyaml takes unsigned characters.
   const auto* const bytes = reinterpret_cast<const yaml_char_t*>(user_data.data());
   yaml_parser_set_input_string(&parser, bytes, user_data.size());
-  for (int depth = 0; depth <= kMaxDepth;) {
+  for (Structure structure; structure.depth() <= kMaxDepth;) {
     yaml_event_t event;
     if (yaml_parser_parse(&parser, &event) == 0) {
       if (IsTolerated(user_data, parser)) break;
       return Describe(user_data, parser);
     }
-    const yaml_event_type_t type = event.type;
+    const bool is_last = event.type == YAML_STREAM_END_EVENT;
+    auto mistake = structure.Add(event);
     yaml_event_delete(&event);
-    if (type == YAML_STREAM_END_EVENT) break;
-    depth += ChangeOfDepth(type);
+    if (mistake || is_last) return mistake;
   }
   return std::nullopt;
 }

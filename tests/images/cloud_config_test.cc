@@ -13,6 +13,16 @@ TEST_CASE("FindCloudConfigError: names the line and the column") {
              Catch::StartsWith("line 2, column 5: "));
 }
 
+TEST_CASE("FindCloudConfigError: finds what only the structure shows") {
+  const auto error = [](const std::string& text) {
+    return FindCloudConfigError("#cloud-config\n" + text).value_or("");
+  };
+  CHECK_THAT(error("password: *abc\n"), Catch::StartsWith("line 2, column 11: undefined alias"));
+  CHECK_THAT(error("a: 1\n---\nb: 2\n"), Catch::StartsWith("line 3, column 1: a second"));
+  CHECK_THAT(error("- vim\n"), Catch::Contains("found a list"));
+  CHECK(error("---\na: &one [1]\nb: *one\n").empty());
+}
+
 TEST_CASE("FindCloudConfigError: finds nothing in what cloud-init accepts") {
   for (const char* const text :
        {"", "#!/bin/sh\n\tcat: a: b\n", "## template: jinja\n#cloud-config\n{% if a %}\n",
@@ -25,7 +35,7 @@ TEST_CASE("FindCloudConfigError: finds nothing in what cloud-init accepts") {
 }
 
 TEST_CASE("FindCloudConfigError: gives up on deep nesting") {
-  CHECK_FALSE(FindCloudConfigError("#cloud-config\n" + std::string(1 << 20, '[')));
+  CHECK_FALSE(FindCloudConfigError("#cloud-config\na: " + std::string(1 << 20, '[')));
 }
 
 }  // namespace
