@@ -54,6 +54,11 @@ class QueueCheck {
     const auto queue = client_.Call(endpoints::kListAgentOperations, {operation.instance_uuid});
     if (!instance || !queue || queue->empty()) return {};
     TRY(CheckCanBegin(*instance, waited));
+    const bool is_stopping = instance->login && instance->login->boot == BootState::kStopping;
+    if (is_stopping && !std::exchange(has_named_stop_, true)) {
+      progress_.Clear();
+      Hint(fmt::format("waiting, because {} was asked to shut down or reboot", instance->name));
+    }
     if (queue->front().uuid != operation.uuid) NameOperationAhead(*instance, queue->front());
     return {};
   }
@@ -88,6 +93,7 @@ class QueueCheck {
   Elapsed alive_{};
   std::string ahead_;
   int checks_ = 0;
+  bool has_named_stop_ = false;
 };
 
 std::string FateOfBegun(const AgentOperationView& operation) {
