@@ -60,10 +60,13 @@ StatusView ShowCluster(Context& api, const Call& call) {
   const auto cluster = api.cluster();
   StatusView status{.instances = std::ssize(rows->List(store::InstanceFilter{})),
                     .saved_at = ToNumber<double>(rows->cluster.saved_at).value_or(0)};
-  // The rows that a daemon has recalled from its disk have neither of these settings.
-  if (!rows->cluster.id.empty()) status.own_database = !rows->cluster.database_hosts.empty();
+  // Rows that the daemon has recalled from its disk lack the id and the database's hosts. They may
+  // also say that a node is stopping which has started since.
+  const bool are_recalled = rows->cluster.id.empty();
+  if (!are_recalled) status.own_database = !rows->cluster.database_hosts.empty();
   std::vector<NodeStatus>& nodes = status.nodes.emplace();
   for (NodeRecord node : rows->nodes) {
+    if (are_recalled && reports.at(node.name)) node.state = "created";
     CorrectState(node, *cluster);
     nodes.push_back({View(node, *cluster, rows->cluster),
                      reports.at(node.name).value_or(health::Report()).figures});

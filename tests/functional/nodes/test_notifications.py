@@ -155,7 +155,8 @@ class Notifications(ThreeNodes):
             for node in self.nodes:
                 node.start()
             self.wait_message("New", "DatabaseAway: ")
-            self.assertNotRegex(self.first.status()[1], "GB disk|external database|restart Docker")
+            wait_for(lambda: "0 of 1 replicas" in self.first.status()[1], 10, "every node has tried the database")
+            self.assertNotRegex(self.first.status()[1], "stopp|GB disk|external database|restart Docker")
             self.assertEqual(3, self.notify("--test").count("delivered"))
         finally:
             self.bed.hosts("db", "start")
