@@ -9,6 +9,7 @@ from support.sf_program import NOT_READY
 from support.ssh_agent import MAX_AUTH_TRIES, make_key, ssh_agent
 
 PANIC = "echo {seconds} >/proc/sys/kernel/panic; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &"
+ZERO_BOOT_SECTOR = "dd if=/dev/zero of=/dev/vda bs=512 count=1 conv=fsync 2>&1"
 
 
 class BrokenGuest(RunTest):
@@ -26,7 +27,6 @@ class BrokenGuest(RunTest):
         self.sf("instance", "create", "box", self.image, "--memory", str(self.memory))
         self.box = self.client.show("box")["uuid"]
         self.addCleanup(self.client.delete, self.box)
-        self.wait_boot("complete")
 
     def wait_boot(self, state: str) -> None:
         wait_for(lambda: self.client.show(self.box)["login"]["boot"] == state, self.boot_seconds,
@@ -52,13 +52,8 @@ class BrokenGuest(RunTest):
                                                  SHAKENFIST_ASYNC="pause"))
         self.warns("will not obey", "instance", "reboot", "box")
         self.assertEqual(1, self.client.history(self.box).count("console shows a kernel panic"))
-        self.sf("instance", "reboot", "--hard", "box")
-        self.wait_boot("complete")
-        self.assertRegex(self.shown("instance", "consoledata", "box", "--", "-1"),
-                         r"(?s)end Kernel panic[^\n]*\n+--- This boot begins here")
 
-    def check_no_boot_sector(self) -> None:
-        self.execute("dd if=/dev/zero of=/dev/vda bs=512 count=1 conv=fsync 2>&1")
+    def check_silent_boot(self) -> None:
         self.sf("instance", "reboot", "--hard", "box")
         self.assertRegex(self.shown("instance", "consoledata", "box"),
                          r"--- This boot has printed nothing.*\n.*sf instance screenshot box")
@@ -69,13 +64,22 @@ class BrokenGuest(RunTest):
 
 
 class Tiny(BrokenGuest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.wait_boot("complete")
+
     def test_a_panic_is_named_until_a_reset(self) -> None:
         self.check_panic()
+        self.sf("instance", "reboot", "--hard", "box")
+        self.wait_boot("complete")
+        self.assertRegex(self.shown("instance", "consoledata", "box", "--", "-1"),
+                         r"(?s)end Kernel panic[^\n]*\n+--- This boot begins here")
 
     @slow
     def test_a_lost_address_and_a_lost_boot_sector_are_named(self) -> None:
         self.check_wrong_address()
-        self.check_no_boot_sector()
+        self.execute(ZERO_BOOT_SECTOR)
+        self.check_silent_boot()
 
     @slow
     def test_a_guest_that_reboots_itself_is_not_broken_and_runs_a_waiting_command_once(self) -> None:
@@ -100,6 +104,7 @@ class Restarts(BrokenGuest):
     on_victim = True
 
     def test_a_panic_while_the_daemon_is_down_is_noticed(self) -> None:
+        self.wait_boot("complete")
         self.execute(f"(sleep 10; {PANIC.format(seconds=0)}) >/dev/null 2>&1 &")
         self.node.stop()
         log = self.node.folder(self.box) / "console.log"
@@ -114,24 +119,20 @@ class Restarts(BrokenGuest):
 class Debian(BrokenGuest):
     guest_name, memory, boot_seconds = "debian13", 768, BOOT_SECONDS
 
-    def check_full_ssh_agent(self) -> None:
+    def test_a_full_ssh_agent_logs_in_and_each_fault_is_named(self) -> None:
+        self.wait_boot("complete")
         agent = self.enterContext(ssh_agent(MAX_AUTH_TRIES))
         for flags in ((), ("-i", f"{self.home}/.ssh/id_ed25519")):
             self.assertEqual("box\n", self.sf("ssh", *flags, "box", "hostname", **agent))
-
-    def check_missed_requests(self) -> None:
-        self.sf("instance", "stop", "box")
-        self.sf("instance", "start", "box")
-        self.sf("instance", "stop", "box")
-        self.sf("instance", "start", "box")
-        seen = len(self.client.console(self.box))
-        self.sf("instance", "reboot", "box")
-        self.client.wait_console(self.box, "reboot: Power down", self.boot_seconds, after=seen)
-        self.wait_boot("complete")
-
-    def test_all_of_it_with_openssh_systemd_and_our_agent(self) -> None:
-        self.check_full_ssh_agent()
-        self.check_missed_requests()
         self.check_wrong_address()
+        self.execute(ZERO_BOOT_SECTOR)
         self.check_panic()
-        self.check_no_boot_sector()
+        self.check_silent_boot()
+
+    def test_requests_that_the_firmware_misses_reach_systemd(self) -> None:
+        self.sf("--async", "continue", "instance", "stop", "box")
+        self.wait_power(self.box, "off", self.boot_seconds)
+        seen = len(self.client.console(self.box))
+        self.sf("instance", "start", "box")
+        self.sf("instance", "reboot", "box")
+        self.client.wait_console(self.box, "(?s)reboot: Power down.*Cloud-init", self.boot_seconds, after=seen)
