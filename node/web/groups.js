@@ -80,7 +80,8 @@ export function showGroup(place, tools, ref) {
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 }
 
-function details(group, { act }) {
+function details(group, tools) {
+  const { act } = tools;
   const ports = group.published.map((one) => h("span", { class: "line" }, reachedAt(group, one), ` to ${one.to} `,
     one.from && `only from ${one.from.join(", ")} `, sourcesAction(path("groups", group.uuid, "ports"), one, tools),
     action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", one.port)), `Closed port ${one.port}`),
