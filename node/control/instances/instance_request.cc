@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/metadata.h"
+#include "node/control/networks/port_requests.h"
 #include "node/model/machine.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
@@ -167,6 +168,9 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   spec.devices = TRY(ReadDeviceModels(request.devices));
   if (request.placed_on) spec.placed_on = NodeId(*request.placed_on);
   spec.lifetime_s = request.delete_after_s;
+  // The ports get their interfaces later, but a malformed one is refused before any lookup.
+  for (std::size_t i = 0; i < request.ports.size(); ++i)
+    TRY(ToPortSpec(request.ports[i], fmt::format("ports[{}]", i)));
   spec.ports = request.ports;
   instance.leased = request.lease;
   instance.metadata = request.metadata;
