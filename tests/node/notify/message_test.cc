@@ -30,7 +30,7 @@ TEST_CASE("TextOf: a long message loses its remedies, its causes, and then its l
   for (const char* const name : {"DiskReserve", "NodeSilent"})
     message.started.push_back({name, "n1", std::string(200, 'x')});
   const auto text_within = [&](std::size_t bytes) {
-    const std::string text = TextOf(message, {"lab", "n2"}, Markup::kChat, bytes);
+    std::string text = TextOf(message, {"lab", "n2"}, Markup::kChat, bytes);
     CHECK(text.size() <= bytes);
     CHECK(text.ends_with("\nSent by node n2. `sf status` shows the current state.\n"));
     return text;
