@@ -37,7 +37,7 @@ class DailyWords(RunTest):
         self.assertNotIn("keep the data", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256, uefi=True))
 
     def test_names_stand_for_addresses_and_uuids(self) -> None:
-        self.sf("instance", "create", "box", self.empty, "--memory", "128")
+        self.warns("created SSH key", "instance", "create", "box", self.empty, "--memory", "128")
         address = self.client.show("box")["interfaces"][0]["ipv4"]
         self.assertIn(address, self.sf("network", "ping", "default", "box"))
         shown = self.typed("network", "addresses", "default")[1]
