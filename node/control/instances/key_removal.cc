@@ -110,7 +110,8 @@ class KeySet {
 
   std::string GuestCommand() const {
     std::string command = "set --";
-    for (const auto& [data, name] : keys_) command += ' ' + ShellQuoted(data + ' ' + name);
+    for (const auto& [data, name] : keys_)
+      command += ' ' + ShellQuoted(fmt::format("{} {}", data, name));
     return fmt::format("{}\n{}", command, kRemoveFromGuest);
   }
 
