@@ -98,6 +98,7 @@ Result<Interface> PublishInstancePort(Context& context, const Instance& instance
 
 Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
                                        const InstancePortCreate& request) {
+  TRY(ToPortSpec(request, ""));  // A malformed request is refused before any lookup.
   const auto has_port = [&request](const Interface& interface) {
     return std::ranges::count(interface.published, request.port, &PublishedPort::port) > 0;
   };
