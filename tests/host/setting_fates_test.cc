@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a restore and a disaster recovery do with each cluster setting. The expected fates are
+// A restore and a disaster recovery keep, replace or drop each setting. The expected fates are
 // written out here, and not read from the table of settings, so that a change of a row shows.
 #include <map>
 #include <string>

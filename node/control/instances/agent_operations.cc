@@ -61,7 +61,7 @@ Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
 Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
                                        std::vector<std::string>& warnings) {
   constexpr int kLikelyOctal = 999;
-  // Nobody wants these as decimal numbers: 400 would be rw--w----.
+  // Users mean these as octal: decimal 400 would be rw--w----.
   constexpr std::array kUsualOctal = {"400", "440", "444", "500"};
   const bool is_octal =
       std::ranges::any_of(kUsualOctal, [&](const char* one) { return given == one; });

@@ -6,7 +6,7 @@
 #include "node/model/instance.h"
 #include "node/model/interface.h"
 
-// What a clone gets from its source. A test fails until each field is in exactly one list.
+// A clone copies some fields of its source. A test fails until each field is in exactly one list.
 namespace sf::control {
 
 inline constexpr std::tuple kClonedOfSpec = {

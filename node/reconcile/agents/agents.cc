@@ -234,7 +234,7 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
   Say(session);
   if (packet) session.flush.Hear(*packet);
   if (of_itself) {
-    // What the console shows is older than the packet, and must not overrule it later.
+    // The guest wrote this text before the packet, so a later read must not overrule the packet.
     session.boot.ReadConsole(session.console.Read(), Clock::now());
     session.boot.Hear(*packet, Clock::now());
     Record(session);

@@ -39,7 +39,7 @@ enum class InRestore {
   kServerOrTrusted,   ///< the same, or else that of the backup if this node trusts its certificate
 };
 
-/// What `sf-node setup --from` does with a setting after it has restored the backup.
+/// After restoring the backup, `sf-node setup --from` keeps or drops each setting.
 enum class InRecovery { kKept, kDropped };
 
 /// Describes a row of the table `cluster`. The constructor makes every part mandatory.
