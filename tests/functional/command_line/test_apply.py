@@ -174,14 +174,14 @@ class Recipes(ApplyTest):
 
     def test_a_class(self):
         begin, reset = self.recipe("A class with prepared labs", "lab.yaml", self.empty)
-        self.assertEqual((4, 2), (begin.count("\n"), reset.count("\n")))
-        self.addCleanup(self.admin.call, "DELETE", "/auth/namespaces/ann")
+        self.assertEqual((2, 2), (begin.count("\n"), reset.count("\n")))
+        self.addCleanup(self.admin.call, "DELETE", "/auth/namespaces/net101.ann")
         self.addCleanup(self.shell, reset.splitlines()[0], self.admin)
         seen = []
         for script in (begin, reset):
             self.shell(script, self.admin)
             seen += [(one["name"], one["state"], one["uuid"])
-                     for one in self.admin.call("GET", "/instances", {"namespace": "ann"})]
+                     for one in self.admin.call("GET", "/instances", {"namespace": "net101.ann"})]
         self.assertEqual([("client", "created")] * 2 + [("server", "created")] * 2,
                          [one[:2] for one in sorted(set(seen))])
 

@@ -131,16 +131,18 @@ class Sessions(ThreeNodes):
             last[:] = self.run_command(typed)
             return last[0] == 0 and not differences(last[1])
 
-        if command.startswith("sf ssh box"):
+        if login := re.match(r"sf ssh ([\w-]+)", command):
             # On a busy machine, the SSH server may answer long before the node has the keys. sf then prints a hint.
-            wait_for(lambda: self.admin.show("box")["login"]["host_keys"], PATIENCE, "box reports its host keys")
+            wait_for(lambda: self.nodes[0].client(*self.login).show(login[1])["login"]["host_keys"], PATIENCE,
+                     "the guest reports its host keys")
         typed, last = self.adapt(command), []
         if READS.match(command):
             wait_for(fits, PATIENCE, f"the output of '{command}' fits",
                      lambda: "\n".join([f"exit status {last[0]}", last[1], *differences(last[1])]))
-        else:
-            printed = self.type(typed)
-            self.assertEqual([], differences(printed), f"\n$ {command}\n{printed}")
+            return last[1]
+        printed = self.type(typed)
+        self.assertEqual([], differences(printed), f"\n$ {command}\n{printed}")
+        return printed
 
     def adapt(self, command):
         """The host infra plays the reader's machine where that sends packets to floating addresses."""
@@ -155,18 +157,26 @@ class Sessions(ThreeNodes):
         return shlex.join(self.bed.inside("infra", "sh", "-c", command))
 
     def follow(self, text):
-        """Saves the files of a text, and types its sessions."""
+        """Saves the files of a text, types its sessions, and returns what they have printed."""
         for name, content in manual.files(text).items():
             (self.folder / name).write_text(content.replace("debian:13", "tiny"))
         session = manual.session(text)
         self.assertTrue(session)
-        for command, shown in session:
-            self.check(command, shown)
+        return "".join(self.check(command, shown) for command, shown in session)
 
     def forget_namespaces(self, *names):
         for name in names:
             self.addCleanup(self.type, f"sf --async block namespace clean {name} --confirm && "
                                        f"sf namespace delete {name}")
+
+    def follow_as_tenant(self, text, first_section, namespace):
+        """An administrator types the first section, and the namespace that it creates types the others."""
+        self.addCleanup(self.type, f"sf --async block namespace delete {namespace} --with-content --children")
+        self.addCleanup(vars(self).pop, "login", None)
+        by_administrator = manual.section(first_section)
+        invitation = self.follow(by_administrator)
+        self.login = namespace, re.search(r"--key (\w+)", invitation)[1]
+        self.follow(text.replace(by_administrator, ""))
 
     # ---- the README and the tutorial -------------------------------------------------------------
 
@@ -202,6 +212,17 @@ class Sessions(ThreeNodes):
         self.assertEqual("hello\n", (self.folder / "fetched").read_text())
 
     @slow
+    def test_troubleshooting(self):
+        self.prepare("sf instance create db tiny", boots=True)
+        self.follow(manual.page("troubleshooting.md"))
+        self.assertEqual(b"\x89PNG", (self.folder / "db.png").read_bytes()[:4])
+
+    @slow
+    def test_scripting(self):
+        self.prepare(boots=True)
+        self.follow(manual.page("scripting.md"))
+
+    @slow
     def test_run(self):
         self.prepare(boots=True)
         self.follow(manual.page("ci.md"))
@@ -232,22 +253,21 @@ class Sessions(ThreeNodes):
 
     def test_sharing(self):
         self.forget_namespaces("ops", "team1")
-        self.follow(manual.page("sharing.md").replace(manual.section("A class with prepared labs"), ""))
+        self.follow(manual.page("sharing.md"))
 
     def test_delegation(self):
         self.prepare()
-        self.addCleanup(self.type, "sf namespace delete net101 --with-content --children")
-        self.addCleanup(vars(self).pop, "login", None)
-        by_administrator = manual.section("Giving a budget")
-        self.follow(by_administrator)
-        self.login = "net101", self.admin.call("POST", "/auth/namespaces/net101/invitations")["key"]
-        self.follow(manual.page("delegation.md").replace(by_administrator, ""))
+        self.follow_as_tenant(manual.page("delegation.md"), "Giving a budget", "net101")
 
     @slow
     def test_a_class(self):
         self.prepare()
-        self.forget_namespaces("ann")
-        self.follow(manual.section("A class with prepared labs"))
+        self.follow_as_tenant(manual.page("classes.md"), "Setting up the teacher", "net101")
+
+    @slow
+    def test_a_team(self):
+        self.prepare("ssh-keygen -qt ed25519 -N '' -C bob -f bob", boots=True)
+        self.follow_as_tenant(manual.page("teams.md"), "Inviting the team", "dev")
 
     def test_watching_and_draining(self):
         self.keep_role_from(self.nodes[2])  # Otherwise the role would be moving during "sf status".
