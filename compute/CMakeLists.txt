@@ -5,6 +5,7 @@ sf_library(sf_compute
   bounded_calls.cc
   capacity.cc
   console.cc
+  cpu_shares.cc
   device_names.cc
   domain_spec.cc
   domain_xml.cc

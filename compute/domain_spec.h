@@ -56,6 +56,7 @@ struct DomainSpec {
   Architecture architecture = Architecture::kAmd64;
   VirtType virt_type = VirtType::kQemu;
   int cpus = 1;
+  int cpu_shares = 0;  ///< from CpuSharesFor(); 0: the host's default
   int memory_mib = 0;
   Machine machine = Machine::kPc;
   bool uefi = false;

@@ -186,6 +186,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"cluster", spec.cluster_id},
       {"memory_mib", spec.memory_mib},
       {"cpus", spec.cpus},
+      {"cpu_shares", Optional(spec.cpu_shares > 0, spec.cpu_shares)},
       {"machine", ToString(spec.machine)},
       {"uefi", uefi},
       {"secure_boot", spec.secure_boot ? "yes" : "no"},
@@ -256,6 +257,7 @@ Result<void> CheckDomainTemplate(const Templates& templates, Architecture archit
   DomainSpec most = least;
   most.virt_type = VirtType::kKvm;
   most.uefi = most.new_devices = most.hyperv = true;
+  most.cpu_shares = 200;
   most.disks = {{"/scsi", "raw", {"sda", Bus::kScsi, DiskType::kDisk}, true},
                 {"/usb", "raw", {"sdb", Bus::kUsb, DiskType::kDisk}}};
   most.disks[0].backing = "/image";

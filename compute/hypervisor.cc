@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "compute/cpu_shares.h"
 #include "compute/domain_spec.h"
 #include "compute/domain_xml.h"
 #include "compute/libvirt_link.h"
@@ -233,9 +234,18 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
       text = WithDiskThreads(std::move(text));
     }
     auto started = DefineAndCreate(connection, id, text);
-    // A disk may not allow native I/O for other reasons. The second attempt is part of this call,
-    // because on a slow host nobody waits for the first one's error.
-    if (started || started.error().message.find("native") == std::string::npos) return started;
+    // Further attempts are part of this call, because on a slow host nobody waits for the first
+    // one's error.
+    const auto has_failed_with = [&started](std::string_view words) {
+      return !started && started.error().message.find(words) != std::string::npos;
+    };
+    if (has_failed_with("CPU tuning is not available")) {
+      log::Warn("it gets no CPU shares, because libvirt lacks the cgroup cpu instance={}", id);
+      text = WithoutCpuShares(std::move(text));
+      started = DefineAndCreate(connection, id, text);
+    }
+    // A disk may not allow native I/O for other reasons.
+    if (!has_failed_with("native")) return started;
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };
@@ -350,6 +360,21 @@ Result<void> Hypervisor::Plug(const InstanceId& id, const std::string& mac,
       if (!attached && virDomainIsActive(domain) != 0) return attached;
     }
     return Attach(domain, mac, xml, /*running=*/false);
+  });
+}
+
+Result<void> Hypervisor::AddCpuShares(const InstanceId& id, int shares) {
+  return link_->CallOnDomain(id, [id, shares](virDomainPtr domain) -> Result<void> {
+    if (virDomainIsActive(domain) == 0) return {};
+    const TextHandle xml(virDomainGetXMLDesc(domain, /*flags=*/0));
+    if (!xml) return LibvirtFailure("description of instance {}", id);
+    if (CpuSharesIn(xml.get()) != 0) return {};
+    virTypedParameter wanted = {VIR_DOMAIN_SCHEDULER_CPU_SHARES,
+                                VIR_TYPED_PARAM_ULLONG,
+                                {.ul = static_cast<unsigned long long>(shares)}};
+    if (virDomainSetSchedulerParametersFlags(domain, &wanted, 1, VIR_DOMAIN_AFFECT_LIVE) < 0)
+      return LibvirtFailure("cannot set the CPU shares of instance {}", id);
+    return {};
   });
 }
 

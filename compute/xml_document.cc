@@ -84,6 +84,14 @@ void XmlDocument::Append(const std::string& path, const std::string& child) {
   }
 }
 
+void XmlDocument::Remove(const std::string& path) {
+  for (xmlNode* const node : tree_->Select(path)) {
+    xmlUnlinkNode(node);
+    xmlFreeNode(node);
+    is_edited_ = true;
+  }
+}
+
 void XmlDocument::SetAttribute(const std::string& path, const char* name,
                                const std::string& value) {
   for (xmlNode* const node : tree_->Select(path)) {

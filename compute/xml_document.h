@@ -29,6 +29,8 @@ class XmlDocument {
 
   /// Adds the XML `child` at the end of each element at `path`.
   void Append(const std::string& path, const std::string& child);
+  /// Removes each element at `path`. None of them may contain another one.
+  void Remove(const std::string& path);
   void SetAttribute(const std::string& path, const char* name, const std::string& value);
   void RemoveAttribute(const std::string& path, const char* name);
 

@@ -19,6 +19,13 @@
 
   <memory unit='MiB'>{{memory_mib}}</memory>
   <vcpu>{{cpus}}</vcpu>
+  {{#cpu_shares}}
+  <!-- On a full host, a guest gets CPU time in proportion to its CPUs. Shares count only among
+       guests, so the node's own services keep their priority. -->
+  <cputune>
+    <shares>{{.}}</shares>
+  </cputune>
+  {{/cpu_shares}}
   <!-- Virtio disks use this thread, and leave QEMU's main loop to console, screen and monitor.
        The node switches its polling off. -->
   <iothreads>1</iothreads>

@@ -130,6 +130,13 @@ TEST_CASE("DomainXml: only new instances get a tablet, a balloon and enlightenme
   CHECK(XPath(Xml(spec), added) == "2");
 }
 
+TEST_CASE("DomainXml: has CPU shares only if the spec has some") {
+  DomainSpec spec = Spec();
+  CHECK(XPath(Xml(spec), "count(//cputune)") == "0");
+  spec.cpu_shares = 300;
+  CHECK(XPath(Xml(spec), "string(/domain/cputune/shares)") == "300");
+}
+
 TEST_CASE("DomainXml: all disks share one limit") {
   DomainSpec spec = Spec();
   CHECK(XPath(Xml(spec), "count(//iotune)") == "0");
@@ -186,7 +193,7 @@ TEST_CASE("CheckDomainTemplate: finds an unknown name in every section") {
   const auto* text =
       GENERATE("{{nmae}}", "{{#uefi}}{{nmae}}{{/uefi}}", "{{^uefi}}{{nmae}}{{/uefi}}",
                "{{#disks}}{{#read_only}}{{nmae}}{{/read_only}}{{/disks}}",
-               "{{#interfaces}}{{nmae}}{{/interfaces}}");
+               "{{#cpu_shares}}{{nmae}}{{/cpu_shares}}", "{{#interfaces}}{{nmae}}{{/interfaces}}");
   std::string path;
   const auto checked = CheckOwn(text, path);
   REQUIRE_FALSE(checked);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -146,6 +147,9 @@ class InstanceBuilder {
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
   Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
   Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
+  /// Older releases started guests without CPU shares, so newer guests would outweigh them. Only
+  /// the first call does anything.
+  void AddSharesToOlderGuests();
   Result<void> AvoidTakenPorts(Instance& instance);
   Result<compute::DomainSpec> ToDomainSpec(const Instance& instance,
                                            const std::vector<Nic>& nics) const;
@@ -178,6 +182,7 @@ class InstanceBuilder {
   const Templates& templates_;
   Metrics& metrics_;
   compute::MemoryKills kills_;
+  std::atomic<bool> has_added_shares_ = false;
   std::mutex mutex_;  // guards resting_until_
   std::map<InstanceId, std::chrono::steady_clock::time_point> resting_until_;
 };

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the I/O thread, suspend to RAM, and guests with more CPUs than their node."""
+"""Tests the I/O thread, suspend to RAM, CPU shares, and guests with more CPUs than their node."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -19,16 +20,47 @@ echo SLEEP=$(cat /sys/power/mem_sleep) PCI=$(cd /sys/bus; cat pci/devices/*/ueve
 class VirtualHardware(NodeTest):
     on_victim = True
 
-    def use_older_template(self):
+    def use_older_template(self, cleanup):
         path = self.bed.disk(self.node.host) / "srv/older/domain.xml"
         path.parent.mkdir()
-        self.addCleanup(shutil.rmtree, path.parent)
-        path.write_text(re.sub(r"<iothreads>.*|{{#virtio}}.*{{/virtio}}|<pm>[\s\S]*</pm>", "",
-                               (ROOT / "templates/domain.xml").read_text()))
+        cleanup.callback(shutil.rmtree, path.parent)
+        newer = r"<iothreads>.*|<pm>[\s\S]*</pm>|{{#(virtio|cpu_shares)}}[\s\S]*?{{/\1}}"
+        path.write_text(re.sub(newer, "", (ROOT / "templates/domain.xml").read_text()))
         self.node.stop()
-        self.addCleanup(self.node.start)
+        cleanup.callback(self.node.start)
         self.node.start({"TEMPLATE_PATH": "/srv/older"})
-        self.addCleanup(self.node.stop)
+        cleanup.callback(self.node.stop)
+
+    def start(self, name, **fields):
+        return self.client.wait(self.client.create(name, **fields)["uuid"], "created")["uuid"]
+
+    def cpu_weight(self, uuid):
+        """libvirt reads it from the guest's cgroup."""
+        return int(re.search(r"cpu_shares *: (\d+)", self.node.virsh("schedinfo", self.node.domain(uuid)))[1])
+
+    def test_each_cpu_weighs_as_much_as_an_older_guest_which_gets_its_shares_while_it_runs(self):
+        with contextlib.ExitStack() as older:
+            self.use_older_template(older)
+            old, tuned = self.start("old", cpus=2), self.start("tuned", cpus=2)
+            usual = self.cpu_weight(old)
+            self.node.virsh("schedinfo", self.node.domain(tuned), "--live", "cpu_shares=77")
+        guests = [self.start("one"), self.start("four", cpus=4), old, tuned]
+        self.assertEqual([usual, 4 * usual, 2 * usual, 77], [self.cpu_weight(uuid) for uuid in guests])
+
+    @slow
+    def test_a_large_guest_starts_on_a_host_without_the_cgroup_for_cpus(self):
+        settings = self.bed.disk(self.node.host) / "etc/libvirt/qemu.conf"
+        self.addCleanup(self.bed.hosts, "restart", self.node.host, "libvirtd")
+        self.addCleanup(settings.write_text, settings.read_text())
+        others = '"blkio", "cpuacct", "cpuset", "devices", "memory"'
+        settings.write_text(f"{settings.read_text()}cgroup_controllers = [ {others} ]\n")
+        self.bed.hosts("restart", self.node.host, "libvirtd")
+        uuid = self.start("unweighed", cpus=2)
+        self.assertNotIn("<shares>", self.node.virsh("dumpxml", self.node.domain(uuid)))
+        self.client.call("POST", f"/instances/{uuid}/poweroff")
+        self.client.call("POST", f"/instances/{uuid}/poweron")
+        self.wait_power(uuid, "on")
+        self.client.delete(uuid)
 
     @slow
     def test_only_an_older_guest_can_suspend_and_start_wakes_it(self):
@@ -42,7 +74,7 @@ class VirtualHardware(NodeTest):
         self.assertIn("iothread='1'", self.node.virsh("dumpxml", domain))
 
         self.client.call("POST", f"/instances/{uuid}/poweroff")
-        self.use_older_template()
+        self.use_older_template(self.enterContext(contextlib.ExitStack()))
         self.client.call("POST", f"/instances/{uuid}/poweron")
         old = self.client.wait_console(uuid, described, BOOT, after=new.end())
         self.assertIn("[deep]", old[1])
