@@ -74,6 +74,7 @@ struct DomainSpec {
   bool new_devices = false;  ///< a tablet and a balloon
   bool hyperv = false;       ///< Hyper-V's enlightenments, under KVM
   bool windows = false;      ///< a TPM, and a tablet that needs no driver
+  bool skips_dad = false;    ///< asks the guest to skip IPv6's duplicate address detection
   std::vector<PciDevice> pci_devices;
   int iops = 0;  ///< limit for all disks together; 0: none
 };

@@ -177,6 +177,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"new_devices", spec.new_devices},
       {"hyperv", spec.hyperv},
       {"windows", spec.windows},
+      {"skips_dad", spec.skips_dad},
       {"has_pci_devices", !spec.pci_devices.empty()},
       {"pci_functions", PciFunctions(spec)},
       {"pci_window_mb", PciWindowMb(spec)},
@@ -256,7 +257,7 @@ Result<void> CheckDomainTemplate(const Templates& templates, Architecture archit
   least.architecture = architecture;
   DomainSpec most = least;
   most.virt_type = VirtType::kKvm;
-  most.uefi = most.new_devices = most.hyperv = true;
+  most.uefi = most.new_devices = most.hyperv = most.skips_dad = true;
   most.cpu_shares = 200;
   most.disks = {{"/scsi", "raw", {"sda", Bus::kScsi, DiskType::kDisk}, true},
                 {"/usb", "raw", {"sdb", Bus::kUsb, DiskType::kDisk}}};

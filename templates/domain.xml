@@ -30,11 +30,22 @@
        The node switches its polling off. -->
   <iothreads>1</iothreads>
 
+  {{#skips_dad}}
+  <!-- A boot waits over a second for IPv6's duplicate address detection, also in a network without
+       IPv6. Nobody else can use this guest's addresses, so systemd 252 or later switches it off. -->
+  <sysinfo type='smbios'>
+    <oemStrings>
+      <entry>io.systemd.credential:sysctl.extra=net.ipv6.conf.*.accept_dad=0</entry>
+    </oemStrings>
+  </sysinfo>
+  {{/skips_dad}}
+
   {{#uefi}}
   <!-- libvirt chooses the firmware image. The variables lie with the instance's disks, so that they
        are deleted with it, and may be there already, copied from the instance's nvram_template. -->
   <os firmware='efi'>
     <type arch='{{kernel_architecture}}' machine='{{machine}}'>hvm</type>
+    {{#skips_dad}}<smbios mode='sysinfo'/>{{/skips_dad}}
     <firmware>
       <feature enabled='{{secure_boot}}' name='secure-boot'/>
       <feature enabled='{{secure_boot}}' name='enrolled-keys'/>
@@ -49,6 +60,7 @@
   {{^uefi}}
   <os>
     <type arch='{{kernel_architecture}}' machine='{{machine}}'>hvm</type>
+    {{#skips_dad}}<smbios mode='sysinfo'/>{{/skips_dad}}
   </os>
   {{/uefi}}
 

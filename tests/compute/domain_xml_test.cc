@@ -137,6 +137,16 @@ TEST_CASE("DomainXml: has CPU shares only if the spec has some") {
   CHECK(XPath(Xml(spec), "string(/domain/cputune/shares)") == "300");
 }
 
+TEST_CASE("DomainXml: the setting for duplicate addresses reaches a guest with either firmware") {
+  DomainSpec spec = Spec();
+  spec.uefi = GENERATE(false, true);
+  CHECK(XPath(Xml(spec), "count(//sysinfo | //smbios)") == "0");
+  spec.skips_dad = true;
+  CHECK(XPath(Xml(spec), "string(/domain/os/smbios/@mode)") == "sysinfo");
+  CHECK_THAT(XPath(Xml(spec), "string(/domain/sysinfo/oemStrings/entry)"),
+             Contains("accept_dad=0"));
+}
+
 TEST_CASE("DomainXml: all disks share one limit") {
   DomainSpec spec = Spec();
   CHECK(XPath(Xml(spec), "count(//iotune)") == "0");
@@ -193,7 +203,8 @@ TEST_CASE("CheckDomainTemplate: finds an unknown name in every section") {
   const auto* text =
       GENERATE("{{nmae}}", "{{#uefi}}{{nmae}}{{/uefi}}", "{{^uefi}}{{nmae}}{{/uefi}}",
                "{{#disks}}{{#read_only}}{{nmae}}{{/read_only}}{{/disks}}",
-               "{{#cpu_shares}}{{nmae}}{{/cpu_shares}}", "{{#interfaces}}{{nmae}}{{/interfaces}}");
+               "{{#cpu_shares}}{{nmae}}{{/cpu_shares}}", "{{#skips_dad}}{{nmae}}{{/skips_dad}}",
+               "{{#interfaces}}{{nmae}}{{/interfaces}}");
   std::string path;
   const auto checked = CheckOwn(text, path);
   REQUIRE_FALSE(checked);

@@ -385,6 +385,17 @@ Result<std::vector<PciDevice>> InstanceBuilder::DevicesOf(const Instance& instan
   return devices;
 }
 
+// This overrides a setting of the guest, so it is only for guests that are made to be replaced.
+// The node must also filter all their neighbours, and a PCI device may be a NIC on any network.
+bool InstanceBuilder::MaySkipDad(const Instance& instance, const std::vector<Nic>& nics) {
+  const bool is_disposable = instance.leased || !instance.member.group.empty();
+  const auto is_filtered = [](const Nic& nic) {
+    return !nic.network.lan && !nic.network.any_address;
+  };
+  return is_disposable && instance.devices.list.empty() && !nics.empty() &&
+         std::ranges::all_of(nics, is_filtered);
+}
+
 Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instance,
                                                           const std::vector<Nic>& nics) const {
   const InstanceFiles files = FilesOf(instance.uuid);
@@ -400,6 +411,7 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.new_devices = spec.new_devices;
   domain.hyperv = spec.has_hyperv;
   domain.windows = spec.windows;
+  domain.skips_dad = MaySkipDad(instance, nics);
   domain.pci_devices = TRY(DevicesOf(instance));
   domain.iops = settings_.iops;
   domain.architecture = spec.architecture;

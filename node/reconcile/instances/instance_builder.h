@@ -151,6 +151,8 @@ class InstanceBuilder {
   /// the first call does anything.
   void AddSharesToOlderGuests();
   Result<void> AvoidTakenPorts(Instance& instance);
+  /// Whether its guest may skip IPv6's duplicate address detection.
+  static bool MaySkipDad(const Instance& instance, const std::vector<Nic>& nics);
   Result<compute::DomainSpec> ToDomainSpec(const Instance& instance,
                                            const std::vector<Nic>& nics) const;
   /// kConflict if one of its devices is gone or in doubt.
