@@ -145,9 +145,15 @@ std::string NameServersHook(const std::vector<std::string>& servers) {
   return hook + "\n" + GuestText("name_servers.sh");
 }
 
-/// cloud-init sets it at the first boot. A password in the user data wins.
-std::string PasswordConfig(const std::string& hash) {
-  return "#cloud-config\n" + Dump({{"password", hash}, {"chpasswd", {{"expire", false}}}}) + "\n";
+/// cloud-init applies these settings at the first boot. The same settings in the user data win.
+json CloudConfig(const ConfigDriveSpec& spec) {
+  json config = json::object();
+  if (!spec.password_hash.empty()) {
+    config["password"] = spec.password_hash;
+    config["chpasswd"] = {{"expire", false}};
+  }
+  if (spec.skips_rsa_host_key) config["ssh_genkeytypes"] = json::array({"ecdsa", "ed25519"});
+  return config;
 }
 
 /// If the user data leaves out the default user, cloud-init sets no password. The agent then does.
@@ -162,10 +168,10 @@ std::string PasswordHook(const std::string& hash) {
 std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
   std::vector<std::string> parts;
   if (spec.has_agent) parts.push_back(AgentHook());
-  if (!spec.password_hash.empty()) {
-    if (spec.has_agent) parts.push_back(PasswordHook(spec.password_hash));
-    parts.push_back(PasswordConfig(spec.password_hash));
-  }
+  if (spec.has_agent && !spec.password_hash.empty())
+    parts.push_back(PasswordHook(spec.password_hash));
+  if (const json config = CloudConfig(spec); !config.empty())
+    parts.push_back("#cloud-config\n" + Dump(config) + "\n");
   const std::vector<std::string> servers = NameServers(spec.interfaces);
   if (!servers.empty() || std::ranges::any_of(spec.interfaces, &ConfigDriveInterface::dhcp))
     parts.push_back(NameServersHook(servers));

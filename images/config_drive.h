@@ -39,8 +39,9 @@ struct ConfigDriveSpec {
   std::optional<std::string> user_data;  ///< decoded
   nlohmann::json metadata = nlohmann::json::object();
   std::vector<ConfigDriveInterface> interfaces;
-  bool has_agent = false;     ///< Its vendor data starts images/agent/guest_agent.py.
-  std::string password_hash;  ///< Its vendor data gives it to the default user; may be empty.
+  bool has_agent = false;           ///< Its vendor data starts images/agent/guest_agent.py.
+  std::string password_hash;        ///< Its vendor data gives it to the default user; may be empty.
+  bool skips_rsa_host_key = false;  ///< Its vendor data asks for the other types only.
 };
 
 /// Writes the drive (OpenStack's layout, volume label config-2). Replaces a file at `path`.

@@ -74,6 +74,15 @@ print(json.dumps([[part.get_content_type(), part.get_payload()] for part in part
   CHECK(json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init") == config);
 }
 
+TEST_CASE("ConfigDrive: the types of host keys and a password share one cloud-config") {
+  ConfigDriveSpec spec = Spec();
+  spec.skips_rsa_host_key = true;
+  spec.password_hash = "hash";
+  CHECK(json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init") == R"(#cloud-config
+{"chpasswd":{"expire":false},"password":"hash","ssh_genkeytypes":["ecdsa","ed25519"]}
+)");
+}
+
 TEST_CASE("ConfigDrive: a plain instance gets its name, in both versions of the layout") {
   const Drive drive(Spec());
   for (const char* version : {"latest", "2017-02-22"}) {

@@ -301,6 +301,8 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
   }
   drive.has_agent = instance.spec.has_agent;
   drive.password_hash = instance.spec.password_hash;
+  // Only that key takes long to make. A service keeps it, because its clients may be old.
+  drive.skips_rsa_host_key = instance.leased;
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
     drive.interfaces.push_back(
