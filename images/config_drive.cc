@@ -164,10 +164,13 @@ std::string PasswordHook(const std::string& hash) {
       ShellQuoted(hash));
 }
 
+constexpr char kUserManagerHook[] = "#cloud-boothook\n#!/bin/sh\n: >/run/sf-start-user-manager\n";
+
 /// The first line of each part is cloud-init's name for its type.
 std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
   std::vector<std::string> parts;
   if (spec.has_agent) parts.push_back(AgentHook());
+  if (spec.has_agent && spec.starts_user_manager) parts.emplace_back(kUserManagerHook);
   if (spec.has_agent && !spec.password_hash.empty())
     parts.push_back(PasswordHook(spec.password_hash));
   if (const json config = CloudConfig(spec); !config.empty())

@@ -42,6 +42,7 @@ struct ConfigDriveSpec {
   bool has_agent = false;           ///< Its vendor data starts images/agent/guest_agent.py.
   std::string password_hash;        ///< Its vendor data gives it to the default user; may be empty.
   bool skips_rsa_host_key = false;  ///< Its vendor data asks for the other types only.
+  bool starts_user_manager = false;  ///< The agent starts the login user's systemd after the boot.
 };
 
 /// Writes the drive (OpenStack's layout, volume label config-2). Replaces a file at `path`.

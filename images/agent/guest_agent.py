@@ -40,6 +40,9 @@ PORTS = "/sys/class/virtio-ports"
 CLOUD_INIT = "/run/cloud-init"
 # This file has the hash of the instance's password, but only at its first boot.
 FIRST_PASSWORD = "/run/sf-first-password"
+# This file exists in a member of a group, until the agent has started the login user's systemd.
+START_USER_MANAGER = "/run/sf-start-user-manager"
+PAM_SYSTEMD = ("/usr/lib*/security/pam_systemd.so", "/lib/*-linux-gnu/security/pam_systemd.so")
 # cloud-init has such a folder for each instance, so an instance from a snapshot chooses its own user.
 LOGIN_USER = "/var/lib/cloud/instance/sf-login-user"
 HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
@@ -129,6 +132,18 @@ def give_first_password(user: str) -> None:
     os.unlink(FIRST_PASSWORD)
     if any(line.startswith(user + ":") and "$" not in line for line in read_text("/etc/shadow").splitlines()):
         os.spawnvpe(os.P_WAIT, "usermod", ["usermod", "--password", hashed, "--", user], {"PATH": COMMAND_PATH})
+
+
+def start_user_manager(user: str) -> None:
+    """The first login would wait for the user's systemd. Without pam_systemd, no login starts it. A failed start must
+    not leave the system degraded."""
+    if not any(glob.glob(pattern) for pattern in PAM_SYSTEMD):
+        return
+    import subprocess  # See Command.run().
+    for uid in {account.pw_uid for account in pwd.getpwall() if account.pw_name == user}:
+        unit = f"user@{uid}.service"
+        subprocess.call(f"systemctl start {unit} || systemctl reset-failed {unit}", shell=True,
+                        env={"PATH": COMMAND_PATH})
 
 
 def boot_time() -> int:
@@ -360,7 +375,11 @@ class Agent:
     def is_system_running(self, request: dict) -> None:
         self.reported = report()
         if self.reported["message"] != "starting":
-            give_first_password(self.reported["login_user"])
+            user = self.reported["login_user"]
+            give_first_password(user)
+            if os.path.exists(START_USER_MANAGER):
+                os.unlink(START_USER_MANAGER)
+                threading.Thread(target=start_user_manager, args=(user,), daemon=True).start()
         self.send("is-system-running-response", request, system_boot_time=boot_time(), **self.reported)
 
     def environment(self) -> dict:

@@ -303,6 +303,8 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
   drive.password_hash = instance.spec.password_hash;
   // Only that key takes long to make. A service keeps it, because its clients may be old.
   drive.skips_rsa_host_key = instance.leased;
+  // A member has time to spare before a job takes it. Other guests might start user units unasked.
+  drive.starts_user_manager = !instance.member.group.empty();
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
     drive.interfaces.push_back(

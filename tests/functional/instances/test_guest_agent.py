@@ -194,6 +194,8 @@ class GuestAgent(Commands, unittest.TestCase):
         self.module.CLOUD_INIT = str(self.folder)
         self.module.LOGIN_USER = str(self.folder / "login-user")
         self.module.HOST_KEYS = str(self.folder / "host_*.pub")
+        self.module.START_USER_MANAGER = str(self.folder / "start-user-manager")
+        self.module.PAM_SYSTEMD = (str(self.folder / "pam_systemd.so"),)
         self.module.INSTALLED_AGENTS = (str(self.installed),)
         self.module.pwd = Accounts()
 
@@ -276,6 +278,40 @@ class GuestAgent(Commands, unittest.TestCase):
         threading.Thread(target=self.module.watch_cloud_init, daemon=True).start()
         answer = self.receive()
         self.assertEqual(("degraded", "debian"), (answer["message"], answer["login_user"]))
+
+    def fake_systemctl(self, then):
+        """Returns a function that lists the calls so far."""
+        calls = self.folder / "calls"
+        calls.touch()
+        (self.folder / "systemctl").write_text(f'#!/bin/sh\necho "$*" >>{calls}\n{then}\n')
+        (self.folder / "systemctl").chmod(0o755)
+        self.module.COMMAND_PATH = str(self.folder)
+        return lambda: calls.read_text().splitlines()
+
+    def test_a_member_starts_the_manager_of_its_user_after_the_boot_and_answers_meanwhile(self):
+        self.account("alice", 1002)
+        os.mkfifo(self.folder / "gate")
+        calls = self.fake_systemctl(f"read line <{self.folder}/gate")
+        for name in ("start-user-manager", "pam_systemd.so"):
+            (self.folder / name).touch()
+        self.start()
+        self.assertEqual("starting", self.ask("is-system-running")["message"])
+        self.assertTrue((self.folder / "start-user-manager").exists())
+        self.cloud_init_writes("result.json", errors=[])
+        self.assertEqual("running", self.receive()["message"])
+        wait_for(calls, 10, "systemctl runs")
+        self.assertEqual("running", self.ask("is-system-running")["message"])
+        (self.folder / "gate").write_text("started\n")
+        self.assertEqual(["start user@1002.service"], calls())
+
+    def test_the_manager_needs_pam_systemd_and_a_failed_start_leaves_no_failed_unit(self):
+        self.account("alice", 1002)
+        calls = self.fake_systemctl("exit 1")
+        self.module.start_user_manager("alice")
+        self.assertEqual([], calls())
+        (self.folder / "pam_systemd.so").touch()
+        self.module.start_user_manager("alice")
+        self.assertEqual(["start user@1002.service", "reset-failed user@1002.service"], calls())
 
     def test_output_that_fits_no_packet_is_an_error(self):
         self.start()

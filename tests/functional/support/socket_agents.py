@@ -20,7 +20,7 @@ class SocketAgents:
         self.module = importlib.util.module_from_spec(specification)
         specification.loader.exec_module(self.module)
         self.module.CLOUD_INIT = str(directory)
-        for name in ("LOGIN_USER", "HOST_KEYS", "FIRST_PASSWORD"):
+        for name in ("LOGIN_USER", "HOST_KEYS", "FIRST_PASSWORD", "START_USER_MANAGER"):
             setattr(self.module, name, str(directory / name))
         self.module.login_user = lambda: "root"
         (directory / "result.json").write_text(json.dumps({"v1": {"errors": []}}))
