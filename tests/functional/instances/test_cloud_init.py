@@ -9,7 +9,7 @@ import shlex
 
 from support import manual
 from support.cluster import LONG, slow, wait_for
-from support.debian_case import DebianTest
+from support.debian_case import BOOT_SECONDS, DebianTest
 from support.run_case import without_waits
 
 CONFIG = """#cloud-config
@@ -17,6 +17,7 @@ user: {name: alice, shell: %s}
 bootcmd: [echo booted >>/run/from-user-data]
 runcmd: [echo ran >>/run/from-user-data]
 """
+ACCEPT_DAD = "cat /proc/sys/net/ipv6/conf/e*/accept_dad"
 COPIED = 100 << 20 if LONG else 5 << 20
 
 
@@ -64,6 +65,9 @@ class Debian13(DebianTest):
             cat /run/cloud-init/status.json'""")
         self.assertRegex(said, r"\Aci-1\n(openstack|configdrive)\nssh-ed25519 \S+ me@functional\n")
         self.assertNotRegex(said, "WARNING|ERROR")
+
+    def test_a_member_skips_duplicate_address_detection(self):
+        self.assertEqual({"0"}, set(self.shell(f"sf instance execute box '{ACCEPT_DAD}'").split()))
 
     def test_the_api_shows_the_login(self):
         # Debian 12 also makes a DSA key, which its server does not use.
@@ -183,6 +187,40 @@ class OwnUsers(DebianTest):
         self.wait_login("box", boot="complete", user="ann")
         hashed = self.shell("sf instance execute box getent shadow ann").split(":")[1]
         self.assertEqual(hashed + "\n", self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
+
+
+@slow
+class Shortcuts(DebianTest):
+    """Jobs and members skip some waits. test_virtual_hardware checks which instances are asked to."""
+
+    # Prints the guest's accept_dad, and the types of its host keys.
+    facts = f"echo $({ACCEPT_DAD}; ls /etc/ssh | sed -n s/^ssh_host_//p | sed -n s/_key.pub//p)"
+
+    def manager(self, name):
+        return self.shell(f"sf instance execute {name} systemctl show -P ActiveState user@1000.service").strip()
+
+    def test_the_manager_of_a_member_runs_without_a_login_and_a_copy_has_no_shortcut(self):
+        self.shell(f"sf group create pool {self.debian} --memory 512 --ready agent")
+        self.addCleanup(self.shell, "sf group delete pool")
+        wait_for(lambda: self.manager("pool-1") == "active", BOOT_SECONDS, "the user's systemd runs")
+        self.assertEqual("0 ecdsa ed25519 rsa\nrunning\n", self.shell(
+            f"sf instance execute pool-1 '{self.facts}; systemctl is-system-running --wait'"))
+        self.addCleanup(self.shell, "sf instance delete copy; sf label delete member")
+        self.shell("sf instance snapshot pool-1 --label member; sf instance create copy label:member --memory 512")
+        self.wait_login("copy", boot="complete")
+        self.assertEqual("1 ecdsa ed25519 rsa\n", self.shell(f"sf instance execute copy '{self.facts}'"))
+        self.assertEqual(("active", "inactive"), (self.manager("pool-1"), self.manager("copy")))
+
+    def test_a_job_has_no_rsa_key_unless_it_asks_and_its_image_has_no_shortcut(self):
+        self.addCleanup(self.shell, "sf image delete built")
+        self.assertIn("\n0 ecdsa ed25519\n", "\n" + self.shell(
+            f"sf build built {self.debian} --memory 512 -- sh -c '{self.facts}'"))
+        self.assertEqual("1 ecdsa ed25519 rsa\n", without_waits(self.shell(
+            f"sf run built --memory 512 --keep --name kept -- sh -c '{self.facts}' 2>/dev/null")))
+        self.shell("sf instance delete kept")
+        (self.folder / "keys").write_text("#cloud-config\nssh_genkeytypes: [rsa]\n")
+        self.assertEqual("0 rsa\n", without_waits(self.shell(
+            f"sf run built --memory 512 -u ../keys -- sh -c '{self.facts}'")))
 
 
 @slow

@@ -211,6 +211,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
             self.here.call("DELETE", "/groups/cuda")
             wait_for(lambda: self.here.request("GET", "/instances/waits").json.get("state") == "created", 60,
                      "the job has got the device")
+            self.assertNotIn("accept_dad", self.xml(self.here.show("waits")), "the device may be a NIC on a LAN")
             run.terminate()
             run.communicate()
         wait_for(lambda: self.states() == [("0000:01:00.0", "free")], 60, "the device is free again")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the I/O thread, suspend to RAM, CPU shares, and guests with more CPUs than their node."""
+"""Tests the I/O thread, suspend to RAM, CPU shares, guests with more CPUs than their node, and which guests are asked
+to take shortcuts at their boot."""
 
 import contextlib
 import os
@@ -24,7 +25,7 @@ class VirtualHardware(NodeTest):
         path = self.bed.disk(self.node.host) / "srv/older/domain.xml"
         path.parent.mkdir()
         cleanup.callback(shutil.rmtree, path.parent)
-        newer = r"<iothreads>.*|<pm>[\s\S]*</pm>|{{#(virtio|cpu_shares)}}[\s\S]*?{{/\1}}"
+        newer = r"<iothreads>.*|<pm>[\s\S]*</pm>|{{#(virtio|cpu_shares|skips_dad)}}[\s\S]*?{{/\1}}"
         path.write_text(re.sub(newer, "", (ROOT / "templates/domain.xml").read_text()))
         self.node.stop()
         cleanup.callback(self.node.start)
@@ -61,6 +62,31 @@ class VirtualHardware(NodeTest):
         self.client.call("POST", f"/instances/{uuid}/poweron")
         self.wait_power(uuid, "on")
         self.client.delete(uuid)
+
+    def shortcuts(self, name):
+        uuid = self.client.wait(name, "created")["uuid"]
+        given = self.node.virsh("dumpxml", self.node.domain(uuid))
+        given += (self.node.folder(uuid) / "config.iso").read_text(errors="replace")
+        marks = {"dad": "accept_dad=0", "keys": "ssh_genkeytypes", "manager": ">/run/sf-start-user-manager"}
+        return {shortcut for shortcut, mark in marks.items() if mark in given}
+
+    def test_only_jobs_and_members_are_asked_to_take_shortcuts(self):
+        for name in ("filtered", "free"):
+            self.client.call("POST", "/networks", {"name": name, "netblock": "auto", "any_address": name == "free"})
+        filtered, free = {"network_uuid": "filtered"}, {"network_uuid": "free"}
+        box = {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "network": [filtered], "agent": True}
+        self.client.call("POST", "/groups", {"name": "pool", "keep": 1, "instance": box})
+        self.addCleanup(self.client.call, "DELETE", "/groups/pool")
+        for name, fields, expected in (("plain", {}, set()), ("job", {"lease": True}, {"dad", "keys"}),
+                                       ("router", {"lease": True, "network": [filtered, free]}, {"keys"})):
+            self.client.call("POST", "/instances", {**box, "name": name, **fields})
+            self.assertEqual(expected, self.shortcuts(name), name)
+        wait_for(lambda: self.client.call("GET", "/groups/pool")["members"], 30, "the member exists")
+        self.assertEqual({"dad", "manager"}, self.shortcuts("pool-1"))
+
+        self.use_older_template(self.enterContext(contextlib.ExitStack()))
+        self.client.call("POST", "/instances", {**box, "name": "older", "lease": True})
+        self.assertEqual({"keys"}, self.shortcuts("older"))
 
     @slow
     def test_only_an_older_guest_can_suspend_and_start_wakes_it(self):

@@ -93,6 +93,13 @@ class Lan(SfCommands, LanNodes):
         self.assertIn("--any-address", self.client.request("POST", "/instances/free/interfaces",
                                                            {"network": {"network_uuid": "lan"}}).warning)
 
+    def test_a_job_on_a_lan_still_detects_duplicate_addresses(self) -> None:
+        self.network()
+        self.client.call("POST", "/instances", {**instance("job"), "lease": True})
+        job = self.client.wait("job", "created")
+        node, = (node for node in self.nodes if node.name == job["node"])
+        self.assertNotIn("accept_dad", (node.folder(job["uuid"]) / "domain.xml").read_text())
+
     def test_sf_warns_of_a_cd_that_only_the_node_recognises(self) -> None:
         self.network()
         folder = self.enterContext(tempfile.TemporaryDirectory())
