@@ -17,6 +17,12 @@ Result<void> PowerControl::Request(const InstanceId& id, PowerRequest request) {
   return {};
 }
 
+Result<void> PowerControl::AskOnceToShutDown(const InstanceId& id) {
+  TRY(Send(id, kShutDown));
+  Forget(id);
+  return {};
+}
+
 std::optional<PowerRequest> PowerControl::Pending(const InstanceId& id) const {
   const auto repeats = Find(id);
   return repeats ? std::optional(repeats->request) : std::nullopt;

@@ -53,6 +53,8 @@ class PowerControl {
 
   /// Has the errors of Hypervisor. A request that fails ends no repeats.
   Result<void> Request(const InstanceId& id, PowerRequest request);
+  /// Ends all repeats, and starts none. It is for a caller that decides anew about each press.
+  Result<void> AskOnceToShutDown(const InstanceId& id);
 
   /// Returns the request that is being repeated. Thread: any.
   std::optional<PowerRequest> Pending(const InstanceId& id) const;

@@ -124,6 +124,10 @@ InstanceView View(const Instance& instance) {
   view.replaces = IfSet(spec.replaces.value);
   if (!IsEnding(instance.state)) view.undo_until = IfSet(instance.undo.until);
   view.waits_for_node = IfSet(instance.waits_for_node.value);
+  const Creation creation = CreationOf(instance);
+  view.created_at = IfSet(creation.at);
+  view.created_by = IfSet(creation.by);
+  view.stop_at = IfSet(StopTimeOf(instance));
   return view;
 }
 
@@ -274,6 +278,7 @@ NamespaceView View(const Namespace& space) {
                      .limits = space.limits,
                      .reach = ReachView(space.reach),
                      .public_ports = IfSet(space.public_ports),
+                     .stop_after = IfSet(space.stop_after_s),
                      .parent = IfSet(space.parent.value),
                      .metadata = space.metadata,
                      .version = space.version};

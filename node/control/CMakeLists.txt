@@ -30,6 +30,7 @@ sf_library(sf_control
   instances/password.cc
   instances/scheduler.cc
   instances/successor.cc
+  instances/tags.cc
   instances/upgrade_check.cc
   metadata.cc
   networks/interfaces.cc

@@ -88,9 +88,11 @@ Result<void> Daemon::Heartbeat() {
   (void)core_.workers.Submit("database pings", [this] { core_.store->database.KeepAlive(); });
   if (!done || !rows) {
     leases_.Reset();
+    guests_.stop_timer.OnOutage();
     return done;
   }
   networks_.voice.OnHeartbeat(sent, *rows);
+  log::IfFailed("postponing stop times", guests_.stop_timer.OnHeartbeat(*rows, sent));
   // Leases are not cached, because their renewals are far more frequent than all other changes.
   const bool has_leases =
       std::ranges::any_of((*rows)->instances, [](const auto& row) { return row.second->leased; });

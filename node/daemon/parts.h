@@ -21,6 +21,7 @@
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
 #include "node/reconcile/images/replica_repair.h"
+#include "node/reconcile/instances/stop_timer.h"
 #include "node/reconcile/networks/connection_keeper.h"
 #include "node/reconcile/networks/ipv6_keeper.h"
 #include "node/reconcile/networks/lan_watch.h"
@@ -119,6 +120,7 @@ struct GuestParts {
   reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
   compute::PowerControl power;
+  reconcile::StopTimer stop_timer;
   api::LocalInstances local;
 };
 

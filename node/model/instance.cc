@@ -98,10 +98,27 @@ InstanceId GuestIdOf(const Instance& instance) {
   return instance.spec.guest_id.empty() ? instance.uuid : instance.spec.guest_id;
 }
 
+Creation CreationOf(const Instance& instance) {
+  const bool is_first = instance.spec.replaces.empty() && instance.spec.lineage.empty();
+  Creation creation = instance.creation;
+  if (creation.at == 0 && is_first) creation.at = instance.created_at;
+  return creation;
+}
+
+double StopTimeOf(const Instance& instance) {
+  const bool is_live =
+      IsUnderConstruction(instance.state) || instance.state == InstanceState::kCreated;
+  return is_live && instance.power_wanted ? instance.stop_at : 0;
+}
+
 bool MayRun(const Instance& instance) {
   if (instance.lost_from) return instance.power_wanted;
   return IsUnderConstruction(instance.state) ||
          (instance.was_built() && (instance.power_wanted || instance.power_state != "off"));
+}
+
+bool CanBeRevived(const Instance& instance) {
+  return instance.state == InstanceState::kError && instance.was_built() && !instance.lost_from;
 }
 
 std::vector<InstanceDisk> DisksToMake(const Instance& instance) {
@@ -120,6 +137,16 @@ std::vector<InstanceDisk> DisksToMake(const Instance& instance) {
 bool TakesRoom(const Instance& instance) {
   if (instance.state != InstanceState::kError) return instance.state != InstanceState::kDeleted;
   return instance.lost_from || instance.was_built();
+}
+
+bool IsReleased(const Instance& instance) {
+  return instance.releases_capacity && !instance.power_wanted && instance.power_state != "on" &&
+         instance.power_state != "paused";
+}
+
+bool ClaimsCpus(const Instance& instance) {
+  const bool has_failed = instance.state == InstanceState::kError && !instance.lost_from;
+  return !has_failed && !IsReleased(instance);
 }
 
 std::int64_t LifetimeOf(const Instance& instance) {

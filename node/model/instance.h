@@ -118,6 +118,12 @@ struct UndoOffer {
   double until = 0;          ///< by the database's clock
 };
 
+/// When and by whom an instance was first created. A successor keeps this.
+struct Creation {
+  double at = 0;        ///< seconds since the epoch, by the database's clock; 0: unknown
+  std::string by = {};  ///< NAMESPACE/KEY, or a part of the cluster; empty: unknown
+};
+
 struct Instance {
   InstanceId uuid;
   InstanceSpec spec;
@@ -150,6 +156,10 @@ struct Instance {
   UndoOffer undo = {};
   InstanceId disks_from = {};  ///< After an undo, it takes over the disks of this instance.
   std::int64_t power_ons = 0;  ///< how often its owner has switched it on again
+  Creation creation = {};      ///< see CreationOf()
+  double stop_at = 0;          ///< see StopTimeOf()
+  /// Whether it gives back its CPUs and memory while it is stopped: see IsReleased().
+  bool releases_capacity = false;
 
   bool was_built() const { return power_state != "initial"; }
   /// Whether it was restored without a start, and nobody has switched it on since.
@@ -166,14 +176,29 @@ InstanceId LineageOf(const Instance& instance);
 /// and an undo pass it on.
 InstanceId GuestIdOf(const Instance& instance);
 
+/// An older release has recorded no creation, but its first instance of a lineage has a time.
+Creation CreationOf(const Instance& instance);
+
+/// When its node will stop it, in seconds since the epoch by the database's clock. 0 if it has no
+/// stop time, or is not meant to run.
+double StopTimeOf(const Instance& instance);
+
 /// Whether its guest runs, or may run unnoticed.
 bool MayRun(const Instance& instance);
+
+/// Whether it has failed after it was built, so that a start gives it another try.
+bool CanBeRevived(const Instance& instance);
 
 /// Its disks, each with the file that its node needs to make it. An undo makes none.
 std::vector<InstanceDisk> DisksToMake(const Instance& instance);
 
 /// Whether nobody else may get its room and its devices. store::kTakesRoom says the same in SQL.
 bool TakesRoom(const Instance& instance);
+/// Whether it is stopped, and has given back its CPUs and memory. store::kIsReleased says the same.
+bool IsReleased(const Instance& instance);
+/// Whether its CPUs and memory count on its node and in its quota. Those of a failed or a released
+/// instance do not. store::ClaimsCpusInSql() says the same.
+bool ClaimsCpus(const Instance& instance);
 
 /// The `delete_after` of its request. If an older release made it, this follows from its deadline.
 std::int64_t LifetimeOf(const Instance& instance);

@@ -80,8 +80,9 @@ struct Namespace {
   std::string public_ports = {};  ///< that it may make public, as PortRanges reads them
   /// In seconds since the epoch, by name. Keys of older releases have no entry.
   std::map<std::string, std::int64_t> keys_created_at = {};
-  NamespaceId parent = {};  ///< empty: none
-  Limits budget = {};       ///< for the quotas of its children; empty: it can have none
+  NamespaceId parent = {};        ///< empty: none
+  Limits budget = {};             ///< for the quotas of its children; empty: it can have none
+  std::int64_t stop_after_s = 0;  ///< how long its instances run after a start; 0: for ever
 };
 
 }  // namespace sf

@@ -5,17 +5,24 @@
 #include "node/model/instance.h"
 
 namespace sf {
+namespace {
+
+Capacity CpusAndMemoryOf(const Instance& instance, std::int64_t overhead_mb) {
+  return {instance.spec.cpus, instance.spec.memory_mb + instance.memory_surcharge_mb + overhead_mb};
+}
+
+}  // namespace
 
 Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb) {
-  Capacity room;
+  Capacity room = ClaimsCpus(instance) ? CpusAndMemoryOf(instance, overhead_mb) : Capacity();
   const bool in_error = instance.state == InstanceState::kError && !instance.lost_from;
-  if (!in_error) {
-    room.cpus = instance.spec.cpus;
-    room.memory_mb = instance.spec.memory_mb + instance.memory_surcharge_mb + overhead_mb;
-  }
-  const bool has_disks = !in_error || instance.power_state != "initial";
-  if (has_disks) room.disk_gb = DiskTotalGb(instance);
+  if (!in_error || instance.was_built()) room.disk_gb = DiskTotalGb(instance);
   return room;
+}
+
+Capacity ReleasedBy(const Instance& instance, std::int64_t overhead_mb) {
+  const bool counts = TakesRoom(instance) && IsReleased(instance);
+  return counts ? CpusAndMemoryOf(instance, overhead_mb) : Capacity();
 }
 
 std::string NodeUuid(const std::string& cluster_id, const NodeId& node) {

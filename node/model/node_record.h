@@ -28,11 +28,14 @@ struct Capacity {
     disk_gb += more.disk_gb;
     return *this;
   }
+  Capacity operator-() const { return {-cpus, -memory_mb, -disk_gb}; }
 };
 
 /// The capacity that an instance uses. store/instances/instance_store.h counts the rows in the same
 /// way.
 Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb);
+/// The capacity that a stopped instance has given back, and needs for its next start.
+Capacity ReleasedBy(const Instance& instance, std::int64_t overhead_mb);
 
 struct NodeRecord {
   NodeId name;
@@ -64,6 +67,7 @@ struct NodeRecord {
   std::vector<std::string> addresses4 = {};  ///< all, except the loopback ones
   std::vector<std::string> addresses6 = {};  ///< all, except the link-local ones
   bool replica_has_space = false;  ///< Only the other replicas of the database read its column.
+  Capacity released = {};          ///< by the stopped instances there: see ReleasedBy()
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);

@@ -20,6 +20,7 @@ sf_library(sf_reconcile
   instances/instance_power.cc
   instances/instance_removal.cc
   instances/nvram.cc
+  instances/stop_timer.cc
   job_places.cc
   lost_nodes.cc
   networks/lan_watch.cc

@@ -37,7 +37,9 @@ sf_library(sf_store
   instances/instance_states.cc
   instances/instance_store.cc
   instances/ssh_keys.cc
+  instances/stop_times.cc
   instances/undo_store.cc
+  instances/wanted_power.cc
   metadata.cc
   networks/address_pool.cc
   networks/interface_ports.cc

@@ -57,5 +57,7 @@ inline constexpr int kLanAnyAddressSchema = 47;
 inline constexpr int kDelegationSchema = 48;
 /// Isolated networks, the sources of ports and floating addresses, and internet in a reach.
 inline constexpr int kIsolationSchema = 49;
+/// Nodes stop instances on time, and claim the capacity for a start.
+inline constexpr int kStopAfterSchema = 50;
 
 }  // namespace sf::store

@@ -19,14 +19,20 @@ std::string Change(const std::string& key, const std::optional<json>& value) {
   return fmt::format("metadata {} {}", key, value ? "set" : "deleted");
 }
 
-Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const MetadataTable& where,
-                                    const std::string& object, const std::string& key,
-                                    const std::optional<json>& value) {
+Result<json> ParseMetadata(const std::vector<Row>& rows, const MetadataTable& where,
+                           const std::string& object) {
   if (rows.empty()) return Fail(Code::kNotFound, "{} {} not found", where.noun, object);
   json metadata = json::parse(rows.front().Text(0), nullptr, /*allow_exceptions=*/false);
   if (!metadata.is_object()) {
     return Fail(Code::kInternal, "the metadata of {} {} is corrupt", where.noun, object);
   }
+  return metadata;
+}
+
+Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const MetadataTable& where,
+                                    const std::string& object, const std::string& key,
+                                    const std::optional<json>& value) {
+  json metadata = TRY(ParseMetadata(rows, where, object));
   if (value) {
     metadata[key] = *value;
   } else {
@@ -78,6 +84,24 @@ Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std:
                                       .type = "mutate",
                                       .message = Change(key, value)});
   });
+}
+
+Result<bool> EditMetadata(Store& store, const MetadataTable& where, const std::string& object,
+                          const std::string& key, const std::function<json(const json&)>& edit) {
+  const std::string select =
+      fmt::format("SELECT metadata FROM {} WHERE {} = ? FOR UPDATE", where.table, where.key_column);
+  bool has_changed = false;
+  TRY(store.Together(Finish::kCommit, [&](Store& within) -> Result<void> {
+    const json before =
+        TRY(ParseMetadata(TRY(within.database.Query(select, object)), where, object))
+            .value(key, json());
+    const json after = edit(before);
+    has_changed = after != before;
+    if (!has_changed) return {};
+    return UpdateMetadata(within, where, object, key,
+                          after.is_null() ? std::nullopt : std::make_optional(after));
+  }));
+  return has_changed;
 }
 
 Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const NamespaceId& holder,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -35,7 +36,14 @@ inline constexpr MetadataTable kNodeMetadata{"nodes", "name", "node"};
 Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std::string& object,
                             const std::string& key, const std::optional<nlohmann::json>& value);
 
-/// The same for the metadata that `holder` has for a blob. Before its first change it is `initial`.
+/// Replaces the value of `key` by what `edit` returns for it, while the row is locked. Null stands
+/// for no value. Returns whether the value has changed.
+Result<bool> EditMetadata(Store& store, const MetadataTable& where, const std::string& object,
+                          const std::string& key,
+                          const std::function<nlohmann::json(const nlohmann::json&)>& edit);
+
+/// Does UpdateMetadata() for the metadata that `holder` has for a blob. Before its first change it
+/// is `initial`.
 Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const NamespaceId& holder,
                                 const nlohmann::json& initial, const std::string& key,
                                 const std::optional<nlohmann::json>& value);

@@ -123,6 +123,11 @@ void ListFields(UndoOffer& undo, auto field) {
   field("until", undo.until, "undo_until");
 }
 
+void ListFields(Creation& creation, auto field) {
+  field("at", creation.at, "first_created_at");
+  field("by", creation.by, "created_by");
+}
+
 void ListFields(Instance& instance, auto field) {
   field("uuid", instance.uuid);
   field("spec", instance.spec);  // It comes first, because it overwrites the next two.
@@ -156,6 +161,9 @@ void ListFields(Instance& instance, auto field) {
   field("undo", instance.undo);
   field("disks_from", instance.disks_from);
   field("power_ons", instance.power_ons);
+  field("creation", instance.creation);
+  field("stop_at", instance.stop_at);
+  field("releases_capacity", instance.releases_capacity);
   field("version", instance.version);
 }
 

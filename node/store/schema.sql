@@ -298,7 +298,7 @@ CREATE TABLE instance_groups (
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045
+-- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050
 CREATE TABLE instances (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -342,6 +342,10 @@ CREATE TABLE instances (
   disks_from CHAR(36) NOT NULL DEFAULT '',
   last_interfaces MEDIUMTEXT DEFAULT NULL,
   power_ons BIGINT NOT NULL DEFAULT 0,
+  stop_at DOUBLE NOT NULL DEFAULT 0,
+  releases_capacity TINYINT NOT NULL DEFAULT 0,
+  first_created_at DOUBLE NOT NULL DEFAULT 0,
+  created_by VARCHAR(255) NOT NULL DEFAULT '',
   PRIMARY KEY (uuid),
   KEY by_node (node,state),
   KEY by_name (namespace,name),
@@ -473,7 +477,7 @@ CREATE TABLE namespace_trust (
   KEY by_trusted (trusted)
 );
 
--- Steps: 001 006 020 029 031 035
+-- Steps: 001 006 020 029 031 035 050
 CREATE TABLE namespaces (
   name VARCHAR(63) NOT NULL,
   state VARCHAR(16) NOT NULL,
@@ -485,6 +489,7 @@ CREATE TABLE namespaces (
   born DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
   reach TEXT DEFAULT NULL,
   public_ports VARCHAR(1200) NOT NULL DEFAULT '',
+  stop_after BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (name),
   KEY by_change (changed_at)
 );

@@ -7,5 +7,6 @@ sf_library(sf_types
   json_fields.cc
   login.cc
   reach.cc
-  sources.cc)
+  sources.cc
+  tags.cc)
 target_link_libraries(sf_types PUBLIC sf_common)

@@ -92,6 +92,9 @@ struct InstanceView : InstanceSettings {
   std::optional<std::string> replaces;
   std::optional<std::string> waits_for_node;
   std::optional<double> undo_until;
+  std::optional<double> created_at;
+  std::optional<std::string> created_by;
+  std::optional<double> stop_at;
 };
 
 void ListApiFields(InstanceView& view, auto field) {
@@ -143,6 +146,15 @@ void ListApiFields(InstanceView& view, auto field) {
          .omitted_if_unset = true});
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",
+         .omitted_if_unset = true});
+  field("created_at", view.created_at,
+        {.about = "When it was first created, in seconds since the epoch; rebuilds and restores "
+                  "keep it. Null if an older release did not record it"});
+  field("created_by", view.created_by,
+        {.about = "The key that created it, as NAMESPACE/KEY, or a part of the cluster; likewise"});
+  field("stop_at", view.stop_at,
+        {.about = "When it will be stopped, in seconds since the epoch; see stop_after of its "
+                  "namespace",
          .omitted_if_unset = true});
 }
 

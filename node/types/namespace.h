@@ -111,6 +111,7 @@ struct NamespaceView {
   Limits limits = {};
   nlohmann::json reach = {};
   std::optional<std::string> public_ports = {};
+  std::optional<std::int64_t> stop_after = {};
   std::optional<Limits> used = {};
   std::optional<std::string> parent = {};
   std::optional<Limits> budget = {};
@@ -135,6 +136,9 @@ void ListApiFields(NamespaceView& view, auto field) {
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("public_ports", view.public_ports,
         {.about = "The ports that it may make public; system may use all that the nodes offer"});
+  field("stop_after", view.stop_after,
+        {.about = "Its instances are stopped this many seconds after each start",
+         .omitted_if_unset = true});
   field("used", view.used,
         {.about = "Its current usage; only when a single namespace is read or changed",
          .omitted_if_unset = true});
@@ -273,6 +277,23 @@ struct PublicPortsRequest {
 
 void ListApiFields(PublicPortsRequest& request, auto field) {
   field("ports", request.ports, {.about = "Such as 80,443,20000-20099, or none", .required = true});
+}
+
+struct StopAfterRequest {
+  static constexpr std::string_view kExample = R"({"stop_after": 10800})";
+  static constexpr std::int64_t kShortestS = 60;
+  static constexpr std::int64_t kLongestS = std::int64_t{366} * 24 * 3600;
+
+  std::optional<std::int64_t> stop_after = {};
+};
+
+void ListApiFields(StopAfterRequest& request, auto field) {
+  field("stop_after", request.stop_after,
+        {.about = "In seconds; null: never",
+         .required = true,
+         .least = StopAfterRequest::kShortestS,
+         .most = StopAfterRequest::kLongestS,
+         .keeps_null = true});
 }
 
 struct TrustRequest {

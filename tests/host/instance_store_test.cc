@@ -318,7 +318,7 @@ TEST_CASE("InstanceStore: the power state is written only when it changes", "[ho
   const InstanceId id = store.MakeBuilt();
   const auto version = [&] { return store.Get(id).version; };
   const std::int64_t built = version();
-  REQUIRE(store.instances.WantPower(id, true));
+  REQUIRE(store.instances.WantPowerOn(id));
   REQUIRE(store.instances.RecordPower(id, "on", false));
   CHECK(version() == built);
   REQUIRE(store.instances.RecordPower(id, "paused", false));
@@ -328,16 +328,16 @@ TEST_CASE("InstanceStore: the power state is written only when it changes", "[ho
   CHECK(store.Get(id).power_state == "off");
   CHECK_FALSE(store.Get(id).power_wanted);
   REQUIRE(store.instances.RecordPower(id, "off", true));
-  REQUIRE(store.instances.WantPower(id, false));
+  REQUIRE(store.instances.WantPowerOff(id));
   CHECK(version() == built + 2);
-  REQUIRE(store.instances.WantPower(id, true));
+  REQUIRE(store.instances.WantPowerOn(id));
   REQUIRE(store.instances.RecordPower(id, "off", false));
   CHECK(version() == built + 3);
   CHECK(store.Get(id).power_wanted);
   // Not for an instance that is being deleted: its removal would look like a change by its guest.
   REQUIRE(store.instances.RequestDelete(id));
   REQUIRE(store.instances.RecordPower(id, "crashed", true));
-  REQUIRE(store.instances.WantPower(id, false));
+  REQUIRE(store.instances.WantPowerOff(id));
   CHECK(version() == built + 4);
 }
 

@@ -77,8 +77,11 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   }
   auto done = OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
     // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
-    if (power.wanted >= 0) TRY(store_.instances.WantPower(id, power.wanted == 1));
-    if (power.wanted == 1) TRY(Start(id));
+    if (power.wanted == 0) TRY(store_.instances.WantPowerOff(id));
+    if (power.wanted == 1) {
+      TRY(store_.instances.WantPowerOn(id));
+      TRY(Start(id));
+    }
     TRY(power_.Request(id, power.request));
     if (power.request == PowerRequest::kReset) MarkStart(id);
     const compute::DomainState state = TRY(hypervisor_.State(id));

@@ -12,6 +12,7 @@
 #include "node/control/instances/instance_change.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/lifetime.h"
+#include "node/control/instances/tags.h"
 #include "node/control/networks/interfaces.h"
 #include "node/store/features.h"
 #include "node/store/schema.h"
@@ -57,12 +58,6 @@ Answer Create(Context& api, const Call& call, const NewInstanceRequest& request)
              : made;
 }
 
-bool HasTag(const Instance& instance, const json& tag) {
-  const auto tags = instance.metadata.find("tags");
-  return tags != instance.metadata.end() &&
-         std::find(tags->begin(), tags->end(), tag) != tags->end();
-}
-
 Answer List(Context& api, const Call& call, const InstanceQuery& query) {
   store::InstanceFilter filter;
   filter.with_deleted = query.all;
@@ -74,7 +69,7 @@ Answer List(Context& api, const Call& call, const InstanceQuery& query) {
   // With the name in its filter, ListRows() would need the database if no instance has that name.
   auto found = TRY(ListRows(call, api.store.instances, filter, owners));
   std::erase_if(found, [&](const Instance& one) {
-    return !HasTag(one, *query.tag) || (query.name && one.spec.name != *query.name);
+    return !HasTag(one.metadata, *query.tag) || (query.name && one.spec.name != *query.name);
   });
   return FromRows(call, ToApi(ViewAll(found)));
 }
@@ -92,6 +87,11 @@ Result<InstanceView> Delete(Context& api, const Call& call) {
 Result<InstanceView> DeleteAfter(Context& api, const Call& call, const DeadlineRequest& request) {
   const InstanceId id = TRY(Resolve(api, call)).uuid;
   return View(TRY(control::SetDeadline(api.control, id, request.delete_after.value_or(0))));
+}
+
+Result<Tags> ChangeTags(Context& api, const Call& call, const TagChange& request) {
+  TRY(control::CheckTagChange(request));
+  return control::ChangeTags(api.control, TRY(Resolve(api, call)), request, call.warnings);
 }
 
 Result<void> RenewLease(Context& api, const Call& call) {
@@ -158,7 +158,7 @@ Answer ChangePower(Context& api, const Call& call) {
   }
   const PowerCall& power =
       *std::ranges::find(kPowerCalls, std::string_view(name), &PowerCall::name);
-  TRY(control::AdmitPowerCall(api.control, instance, power.wanted == 1));
+  if (power.wanted != 1 || !CanBeRevived(instance)) TRY(CheckIsCreated(instance));
   if (power.wanted == 1) TRY(api.local.CheckStaysOn(instance, call.warnings));
   if (power.boot == BootState::kStopping && instance.login.boot == BootState::kPanicked) {
     call.warnings.push_back(fmt::format(
@@ -222,6 +222,7 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kAddInterface, AddInterface);
   table.Add(endpoints::kListInstanceEvents, Events);
   table.Add(endpoints::kSetDeleteAfter, DeleteAfter);
+  table.Add(endpoints::kChangeTags, ChangeTags);
   table.Add(endpoints::kRenewLease, RenewLease);
   table.AddDelegable(endpoints::kRebuildInstance, Rebuild);
   table.Add(endpoints::kGetConsoleLog, ReadConsole, Host);

@@ -121,6 +121,13 @@ Result<NamespaceView> SetReach(Context& api, const Call& call, const ReachReques
   return Show(api, call);
 }
 
+Result<NamespaceView> SetStopAfter(Context& api, const Call& call,
+                                   const StopAfterRequest& request) {
+  TRY(control::SetStopAfter(api.control, TRY(Resolve(api, call)).name,
+                            request.stop_after.value_or(0)));
+  return Show(api, call);
+}
+
 Result<NamespaceView> SetPublicPorts(Context& api, const Call& call,
                                      const PublicPortsRequest& request) {
   TRY(control::SetPublicPorts(api.control, TRY(Resolve(api, call)).name, request.ports));
@@ -203,6 +210,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kSetLimits, SetLimits);
   table.Add(endpoints::kSetBudget, SetBudget);
   table.Add(endpoints::kSetNamespaceReach, SetReach);
+  table.Add(endpoints::kSetNamespaceStopAfter, SetStopAfter);
   table.Add(endpoints::kSetNamespacePublicPorts, SetPublicPorts);
   table.Add(endpoints::kAddTrust, Trust);
   table.Add(endpoints::kDeleteTrust, EndTrust);

@@ -218,6 +218,11 @@ Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
   return {};
 }
 
+Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_t seconds) {
+  if (seconds > 0) TRY(context.store.nodes.CheckAllKnow(store::kStopAfterSchema));
+  return context.store.namespaces.SetStopAfter(name, seconds);
+}
+
 Result<void> SetPublicPorts(Context& context, const NamespaceId& name, const std::string& ports) {
   const auto ranges = PortRanges::Parse(ports);
   if (!ranges) return InField("ports", tl::unexpected(ranges.error()));

@@ -36,6 +36,8 @@ Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann
 Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
                                const nlohmann::json& reach);
 
+/// 0 ends the setting.
+Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_t seconds);
 Result<void> SetPublicPorts(Context& context, const NamespaceId& name, const std::string& ports);
 
 Result<void> AddTrust(Context& context, const Caller& caller, const Namespace& space,

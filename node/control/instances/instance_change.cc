@@ -112,7 +112,7 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   TRY(Expose(context, is.uuid, wanted.spec.interfaces));
   TRY(ChangeMetadata(store, store::kInstanceMetadata, is.uuid.value, is.metadata, wanted.metadata));
   if (HasNewLifetime(differences)) TRY(store.instances.DeleteAfter(is.uuid, LifetimeOf(wanted)));
-  TRY(store.instances.RecordRequest(is.uuid, wanted));
+  TRY(store.instances.RecordRequest(is, wanted));
   context.wake(is.node);
   WakeHolder(context);
   return {};

@@ -13,8 +13,4 @@ Result<Instance> SetDeadline(Context& context, const InstanceId& id, std::int64_
 
 Result<void> RenewLease(Context& context, const InstanceId& id);
 
-/// Checks that `instance` can obey a power call. One that has failed after it was built gets
-/// another try when it is switched on.
-Result<void> AdmitPowerCall(Context& context, const Instance& instance, bool switches_on);
-
 }  // namespace sf::control

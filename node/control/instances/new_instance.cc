@@ -11,6 +11,7 @@
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/lans.h"
+#include "node/store/instances/stop_times.h"
 
 namespace sf::control {
 namespace {
@@ -34,12 +35,14 @@ Instance RowFor(const NewInstance& request) {
     spec.lineage = LineageOf(guest->then);
     row.login = guest->then.login;  // A guest prints its host keys only at its first boot.
     row.devices = guest->then.devices;
+    row.creation = CreationOf(guest->then);
   }
   if (request.predecessor) {
     const Instance& old = request.predecessor->instance;
     spec.replaces = old.uuid;
     spec.lineage = LineageOf(old);
     row.devices = old.devices;
+    row.creation = CreationOf(old);
   }
   if (const auto* origin = std::get_if<FromSnapshot>(&request.origin))
     spec.restored = origin->files;
@@ -126,6 +129,11 @@ Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request
                                     Warnings& warnings) {
   TRY(CheckKindOf(request));
   Instance row = RowFor(request);
+  // The ranking must know whether it needs CPUs and memory. The transaction decides that again.
+  if (!row.power_wanted) {
+    const Namespace space = TRY(context.store.namespaces.Find(row.spec.name_space));
+    store::SetStopTime(row, {.limits = {}, .stop_after_s = space.stop_after_s});
+  }
   std::optional<Replacement> replacement;
   // A plain create ends nothing, and leaves its images to its node.
   if (request.predecessor || !std::holds_alternative<FromImages>(request.origin)) {

@@ -32,8 +32,9 @@ Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture&
   const auto cluster = context.cluster();
   for (NodeRecord& node : nodes) {
     CorrectState(node, *cluster);
-    if (leaving != nullptr && leaving->node == node.name)
-      node.limit += RoomOf(*leaving, node.overhead_mb);
+    if (leaving == nullptr || leaving->node != node.name) continue;
+    node.limit += RoomOf(*leaving, node.overhead_mb);
+    node.released += -ReleasedBy(*leaving, node.overhead_mb);
   }
   std::vector<Neighbour> neighbours;
   if (wanted.metadata.contains("affinity")) {

@@ -81,6 +81,12 @@ std::int64_t MemoryOn(const NodeRecord& node, const Instance& wanted) {
   return memory_mb + (wanted.spec.devices.empty() ? 0 : node.hardware.SurchargeFor(memory_mb));
 }
 
+/// Returns the capacity that is not available to `wanted`. One that is created released takes no
+/// CPUs or memory yet, but must be able to start on that node some day.
+Capacity InTheWayOf(const Instance& wanted, const NodeRecord& node) {
+  return ClaimsCpus(wanted) ? node.used : Capacity{.disk_gb = node.used.disk_gb};
+}
+
 /// Most requests pass only the filters for state and room.
 bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affinity,
               const std::vector<Candidate>& candidates) {
@@ -133,12 +139,12 @@ constexpr std::array<Filter, 11> kFilters = {{
     {"cpus",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
-       return Lacks(wanted.spec.cpus, node.used.cpus, node.limit.cpus, "CPUs");
+       return Lacks(wanted.spec.cpus, InTheWayOf(wanted, node).cpus, node.limit.cpus, "CPUs");
      }},
     {"memory",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
-       return Lacks(MemoryOn(node, wanted), node.used.memory_mb + node.overhead_mb,
+       return Lacks(MemoryOn(node, wanted), InTheWayOf(wanted, node).memory_mb + node.overhead_mb,
                     node.limit.memory_mb, "MB of memory");
      }},
     {"disk",
@@ -180,7 +186,9 @@ std::vector<std::uint32_t> ImageMarks(const Instance& wanted) {
 
 void Rate(const Instance& wanted, const std::vector<std::uint32_t>& images, Candidate& candidate) {
   const Capacity& limit = candidate.node->limit;
-  const Capacity& used = candidate.node->used;
+  // Stopped instances count here, or they would pile up on one node, and could not all start.
+  Capacity used = candidate.node->used;
+  used += candidate.node->released;
   candidate.room_percent = 100;
   const auto rate = [&](std::int64_t take, std::int64_t taken, std::int64_t all,
                         std::string_view noun) {
@@ -213,6 +221,7 @@ auto Rank(const Candidate& candidate, std::size_t images) {
 
 std::string Why(const Instance& wanted, const Candidate& candidate, std::size_t images) {
   std::string why = fmt::format("{} % of its {} left", candidate.room_percent, candidate.scarcest);
+  if (candidate.node->released.cpus > 0) why += " if its stopped instances ran";
   if (images > 0) {
     why += fmt::format(", {} of {} images cached there", candidate.images_cached, images);
   }

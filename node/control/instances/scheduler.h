@@ -27,9 +27,10 @@ struct PlacementPicture {
 /// Filters the nodes (up, not drained, the requirements of the owner's affinity, bridges, devices,
 /// room for cpus, memory and disk) and ranks the rest: first by that affinity, then by how few
 /// members of its group they have, then by whether they have as many real CPUs as the guest, then
-/// by how much of the scarcest resource would be left, with a bonus for cached images. The order of
-/// equal nodes depends on the instance's UUID, so that many instances are spread over them. Suspect
-/// nodes come after all others, and nodes that cannot build last. Pure.
+/// by how much of the scarcest resource would be left if all instances ran, with a bonus for
+/// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
+/// are spread over them. Suspect nodes come after all others, and nodes that cannot build last.
+/// Pure.
 ///
 /// kNotFound: the node that the owner requires is not up. kConflict: it is drained, or no node
 /// meets the requirements of the affinity. kNoCapacity says what each node lacks. Its reason is

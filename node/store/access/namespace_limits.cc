@@ -37,8 +37,9 @@ std::string UsersOf(std::string_view resource) {
                                   : resource == "memory" ? "i.memory_mb"
                                   : resource == "disk"   ? "i.disk_gb"
                                                          : "''";
-  return fmt::format("SELECT i.name, {} FROM {}{} ORDER BY 2 DESC, i.created_at LIMIT 4", column,
-                     kInstances, kTakesRoom);
+  const bool needs_claim = resource == "cpus" || resource == "memory";
+  return fmt::format("SELECT i.name, {} FROM {}{} AND {} ORDER BY 2 DESC, i.created_at LIMIT 4",
+                     column, kInstances, kTakesRoom, needs_claim ? ClaimsCpusInSql() : "TRUE");
 }
 
 /// "web1 8, db 4, ..."
@@ -105,17 +106,22 @@ std::string_view UnitOf(std::string_view resource) {
 }
 
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
-  const auto rows = TRY(session.Query(
-      "SELECT limited FROM namespaces WHERE name = ? AND state = 'created' LOCK IN SHARE MODE",
-      name));
+  return TRY(LockNamespaceRules(session, name)).limits;
+}
+
+Result<NamespaceRules> LockNamespaceRules(Session& session, const NamespaceId& name) {
+  const auto rows =
+      TRY(session.Query("SELECT limited, stop_after, UNIX_TIMESTAMP(NOW(6)) FROM namespaces"
+                        " WHERE name = ? AND state = 'created' LOCK IN SHARE MODE",
+                        name));
   if (rows.empty()) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
-  Limits limits;
-  if (rows[0].Integer(0) == 0) return limits;
+  NamespaceRules rules{.limits = {}, .stop_after_s = rows[0].Integer(1), .now = rows[0].Real(2)};
+  if (rows[0].Integer(0) == 0) return rules;
   for (const Row& row : TRY(session.Query(
            "SELECT resource, most FROM namespace_limits WHERE namespace = ? FOR UPDATE", name))) {
-    limits[row.Text(0)] = row.Integer(1);
+    rules.limits[row.Text(0)] = row.Integer(1);
   }
-  return limits;
+  return rules;
 }
 
 Result<Limits> UseOf(Session& session, const NamespaceId& name) {
@@ -126,8 +132,9 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
 
 Limits NeedsOf(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
-  Limits needs{{"cpus", spec.cpus},
-               {"memory", spec.memory_mb},
+  const bool claims_cpus = ClaimsCpus(instance);
+  Limits needs{{"cpus", claims_cpus ? spec.cpus : 0},
+               {"memory", claims_cpus ? spec.memory_mb : 0},
                {"disk", DiskTotalGb(instance)},
                {"instances", 1},
                {"addresses", std::ranges::count(spec.interfaces, true, &InterfaceSpec::floating)}};

@@ -23,6 +23,15 @@ std::string_view UnitOf(std::string_view resource);
 /// transaction can take room in it until this one ends. kNotFound.
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name);
 
+/// Holds what decides about the creation or the start of an instance.
+struct NamespaceRules {
+  Limits limits;
+  std::int64_t stop_after_s = 0;
+  double now = 0;  ///< seconds since the epoch, by the database's clock
+};
+/// Does the same as LockNamespace(), with the same statements.
+Result<NamespaceRules> LockNamespaceRules(Session& session, const NamespaceId& name);
+
 /// Returns the namespace's current use of each resource.
 Result<Limits> UseOf(Session& session, const NamespaceId& name);
 

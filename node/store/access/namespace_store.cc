@@ -14,6 +14,7 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/stop_times.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
 
@@ -34,6 +35,7 @@ void ListFields(NamespaceRow& row, auto field) {
   field("version", row.space.version);
   field("reach", row.space.reach);
   field("public_ports", row.space.public_ports);
+  field("stop_after", row.space.stop_after_s);
   field("", row.keys,
         "(SELECT GROUP_CONCAT(CONCAT_WS(' ', k.name, k.created_at) SEPARATOR ' ')"
         " FROM namespace_keys k WHERE k.namespace = n.name)");
@@ -99,6 +101,18 @@ Result<NamespaceId> LockWithParent(Session& session, const NamespaceId& name) {
   if (TRY(ParentOf(session, name)) != parent)
     return Fail(Code::kNotFound, "namespace {} not found", name);
   return parent;
+}
+
+/// Returns `name` and its children, which inherit `setting` from it. kConflict if it is a child.
+Result<std::vector<NamespaceId>> LockFamily(Session& session, const NamespaceId& name,
+                                            std::string_view setting) {
+  if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
+    return Fail(Code::kConflict, "namespace {} inherits its {}; set it on its parent {}", name,
+                setting, parent);
+  }
+  std::vector<NamespaceId> family = TRY(ChildrenOf(session, name));
+  family.push_back(name);
+  return family;
 }
 
 /// Deleted objects can be read for an hour, but not by a later namespace of this name.
@@ -240,7 +254,7 @@ Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const Namespac
                           parent));
       TRY(
           session.Execute("UPDATE namespaces c JOIN namespaces p ON p.name = ?"
-                          " SET c.reach = p.reach WHERE c.name = ?",
+                          " SET c.reach = p.reach, c.stop_after = p.stop_after WHERE c.name = ?",
                           parent, name));
       return WriteLimits(session, name, limits);
     }));
@@ -301,7 +315,7 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
     }
     TRY(
         session.Execute("UPDATE namespaces SET state = 'deleted', reach = NULL, public_ports = '', "
-                        "version = version + 1,"
+                        "stop_after = 0, version = version + 1,"
                         " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE name = ?",
                         name));
     return Record(session, name, "namespace deleted");
@@ -383,13 +397,7 @@ Result<std::map<NamespaceId, std::set<NamespaceId>>> NamespaceStore::Children() 
 // The rows of the networks change as well, so that all nodes read them again.
 Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reach) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
-      return Fail(Code::kConflict, "namespace {} inherits its reach; set it on its parent {}", name,
-                  parent);
-    }
-    std::vector<NamespaceId> family = TRY(ChildrenOf(session, name));
-    family.push_back(name);
-    for (const NamespaceId& one : family) {
+    for (const NamespaceId& one : TRY(LockFamily(session, name, "reach"))) {
       TRY(session.Execute("UPDATE namespaces SET reach = ?, version = version + 1 WHERE name = ?",
                           fmt::format("{}", fmt::join(reach, " ")), one));
       TRY(CheckReachHolds(session, one));
@@ -397,6 +405,24 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
           "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
           one));
       TRY(Record(session, one, "reach set: " + ReachView(reach).dump()));
+    }
+    return {};
+  });
+}
+
+// The same value changes nothing, or a script that repeats it would keep all instances running.
+Result<void> NamespaceStore::SetStopAfter(const NamespaceId& name, std::int64_t seconds) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    for (const NamespaceId& one : TRY(LockFamily(session, name, "stop-after"))) {
+      const auto changed =
+          TRY(session.Execute("UPDATE namespaces SET stop_after = ?, version = version + 1"
+                              " WHERE name = ? AND stop_after <> ?",
+                              seconds, one, seconds));
+      if (changed == 0) continue;
+      TRY(ResetStopTimes(session, one));
+      TRY(Record(
+          session, one,
+          seconds == 0 ? "stop-after removed" : fmt::format("stop-after set: {} s", seconds)));
     }
     return {};
   });

@@ -25,8 +25,9 @@ class NamespaceStore {
   /// kConflict if it exists. A deleted namespace of this name is replaced.
   Result<void> Create(const NamespaceId& name, const std::optional<NamespaceKey>& key,
                       const Grantor& by = {});
-  /// The child gets the reach of `parent`, and a limit of 0 for each resource in its budget.
-  /// kConflict if it exists, kInvalid if `parent` has no budget, and kNoCapacity if that is full.
+  /// The child gets the reach and the stop-after of `parent`, and a limit of 0 for each resource
+  /// in its budget. kConflict if it exists, kInvalid if `parent` has no budget, and kNoCapacity if
+  /// that is full.
   Result<void> CreateChild(const NamespaceId& name, const NamespaceId& parent);
   /// Returns the namespace, and keeps it as it is until the enclosing transaction ends.
   Result<Namespace> Lock(const NamespaceId& name);
@@ -66,6 +67,8 @@ class NamespaceStore {
 
   /// Also sets that of its children. kConflict for a child.
   Result<void> SetReach(const NamespaceId& name, const Reach& reach);
+  /// Likewise. A new value also sets the stop times of their instances; 0 removes them.
+  Result<void> SetStopAfter(const NamespaceId& name, std::int64_t seconds);
   /// Ports that are public already stay so.
   Result<void> SetPublicPorts(const NamespaceId& name, const std::string& ports);
 

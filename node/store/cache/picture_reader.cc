@@ -123,10 +123,15 @@ bool TakeTask(const Row& row, Tasks& tasks) {
 /// Sums up what the instances use of each node.
 void CountUse(Picture& picture) {
   std::map<NodeId, NodeRecord*> nodes;
-  for (NodeRecord& node : picture.nodes) (nodes[node.name] = &node)->used = {};
+  for (NodeRecord& node : picture.nodes) {
+    node.used = node.released = {};
+    nodes[node.name] = &node;
+  }
   for (const auto& [id, instance] : picture.instances) {
     NodeRecord* const node = nodes[instance->node];
-    if (node != nullptr) node->used += RoomOf(*instance, node->overhead_mb);
+    if (node == nullptr) continue;
+    node->used += RoomOf(*instance, node->overhead_mb);
+    node->released += ReleasedBy(*instance, node->overhead_mb);
   }
 }
 
@@ -138,7 +143,9 @@ void UpdateUse(const Picture& last, const InstanceId& id, Picture& picture) {
     const auto node = std::ranges::find(picture.nodes, row->second->node, &NodeRecord::name);
     if (node == picture.nodes.end()) return;
     const Capacity room = RoomOf(*row->second, node->overhead_mb);
-    node->used += Capacity{sign * room.cpus, sign * room.memory_mb, sign * room.disk_gb};
+    const Capacity released = ReleasedBy(*row->second, node->overhead_mb);
+    node->used += sign > 0 ? room : -room;
+    node->released += sign > 0 ? released : -released;
   };
   add(last, -1);
   add(picture, +1);

@@ -11,6 +11,7 @@
 #include "node/store/event_store.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/stop_times.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
@@ -392,11 +393,12 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
     const auto rows = TRY(LockReady(session, group, as.command_line.empty() ? "%" : "ready%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
-    TRY(
-        session.Execute("UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE,"
-                        " delete_at = IF(? = 0, delete_at, UNIX_TIMESTAMP(NOW(6)) + ?),"
-                        " lease = ?, version = version + 1 WHERE uuid = ?",
-                        as.name, as.delete_after_s, as.delete_after_s, as.leased, taken));
+    TRY(session.Execute(
+        "UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE,"
+        " delete_at = IF(? = 0, delete_at, UNIX_TIMESTAMP(NOW(6)) + ?),"
+        " lease = ?, created_by = ?, version = version + 1 WHERE uuid = ?",
+        as.name, as.delete_after_s, as.delete_after_s, as.leased, CurrentCreator(), taken));
+    if (!as.leased) TRY(ResetStopTime(session, taken));
     if (as.ssh_key) {
       TRY(session.Execute(
           "UPDATE instances SET spec = JSON_SET(spec, '$.ssh_key', ?) WHERE uuid = ?", *as.ssh_key,
@@ -426,6 +428,7 @@ Result<void> GroupStore::TakeAgain(const InstanceId& member, const std::string& 
                             "version = version + 1 WHERE uuid = ? AND group_uuid <> ''",
                             name, member));
     if (changed == 0) return {};
+    TRY(ResetStopTime(session, member));
     return events_.Add(
         session,
         {.object_type = "instance",

@@ -12,6 +12,7 @@
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/stop_times.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
@@ -48,15 +49,18 @@ Result<void> InsertInstance(Session& session, const Instance& made, const Repeat
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
       " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
-      " disks_from, login_user, host_keys, login_from_agent, power_wanted, created_at, updated_at)"
+      " disks_from, login_user, host_keys, login_from_agent, power_wanted, stop_at,"
+      " releases_capacity, first_created_at, created_by, created_at, updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
+      " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
       RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
       made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
       made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
-      made.login.from_agent, made.power_wanted));
+      made.login.from_agent, made.power_wanted, made.stop_at, made.releases_capacity,
+      made.creation.at, made.creation.by));
   if (repeatable.key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -75,9 +79,6 @@ Limits NeedsToCheck(const Instance& made, const Instance* predecessor) {
   Limits needs = NeedsOf(made);
   if (predecessor == nullptr || !TakesRoom(*predecessor)) return needs;
   Limits freed = NeedsOf(*predecessor);
-  // A failed instance counts only with its disks.
-  if (predecessor->state == InstanceState::kError && !predecessor->lost_from)
-    freed["cpus"] = freed["memory"] = 0;
   std::erase_if(needs, [&freed](const auto& need) { return need.second <= freed[need.first]; });
   return needs;
 }
@@ -89,10 +90,9 @@ std::int64_t KeptDisksGb(const Instance& made, const Instance* predecessor) {
   return made.spec.keeps_old_disks && made.disks_from.empty() ? DiskTotalGb(*predecessor) : 0;
 }
 
-Result<double> NewDeadline(Session& session, const InstanceSpec& spec) {
+double NewDeadline(const InstanceSpec& spec, double now) {
   const std::int64_t lifetime = spec.lifetime_s.value_or(0);
-  if (lifetime == 0) return 0.0;
-  return TRY(session.Query("SELECT UNIX_TIMESTAMP(NOW(6)) + ?", lifetime)).at(0).Real(0);
+  return lifetime == 0 ? 0 : now + static_cast<double>(lifetime);
 }
 
 Result<void> InsertDisks(Session& session, Instance& made) {
@@ -118,7 +118,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
 }
 
 Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placement& placement,
-                                            const Creation& creation) {
+                                            const CreateOptions& options) {
   json passed_over = json::array();
   std::string refusals;
   Reason reason = Reason::kNoRoom;
@@ -132,7 +132,7 @@ Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placem
     placed.extra["node"] = choice.node.value;
     placed.extra["passed_over"] = passed_over;
     bool refused = false;
-    auto made = CreateOn(instance, creation, placed, refused);
+    auto made = CreateOn(instance, options, placed, refused);
     if (!refused || wanted.spec.placed_on) return made;
     if (made.error().reason == Reason::kDeviceBusy) reason = Reason::kDeviceBusy;
     const std::string& why = made.error().message;
@@ -145,24 +145,28 @@ Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placem
       Because(reason, sf::Fail(Code::kNoCapacity, "no node has capacity left: {}", refusals)));
 }
 
-Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const Creation& creation,
+Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOptions& options,
                                          const Event& placed, bool& refused) {
   auto created = database_.Transaction<Instance>([&](Session& session) -> Result<Instance> {
     Instance made = wanted;
     refused = false;
-    const Limits limits = TRY(LockNamespace(session, made.spec.name_space));
-    if (creation.first) TRY(creation.first(session, made));
-    TRY(CheckLimits(session, made.spec.name_space, limits,
-                    NeedsToCheck(made, creation.predecessor)));
+    const NamespaceRules rules = TRY(LockNamespaceRules(session, made.spec.name_space));
+    if (options.first) TRY(options.first(session, made));
+    SetStopTime(made, rules);
+    if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
+    TRY(CheckLimits(session, made.spec.name_space, rules.limits,
+                    NeedsToCheck(made, options.predecessor)));
     refused = true;  // until the resources of the node are claimed
     TRY(ClaimDevices(session, made, /*locks=*/!database_.rehearses()));
-    TRY(ClaimCapacity(session, made, KeptDisksGb(made, creation.predecessor)));
-    made.delete_at = creation.keeps_deadline ? creation.predecessor->delete_at
-                                             : TRY(NewDeadline(session, made.spec));
+    Capacity needs = RoomOf(made, /*overhead_mb=*/0);
+    needs.disk_gb += KeptDisksGb(made, options.predecessor);
+    TRY(ClaimCapacity(session, made.node, needs, /*has_place=*/false));
+    made.delete_at =
+        options.keeps_deadline ? options.predecessor->delete_at : NewDeadline(made.spec, rules.now);
     refused = false;
-    TRY(CheckDeviceLimit(session, made, limits));
+    TRY(CheckDeviceLimit(session, made, rules.limits));
     refused = true;
-    TRY(InsertInstance(session, made, creation.repeatable));
+    TRY(InsertInstance(session, made, options.repeatable));
     TRY(ClaimPorts(session, made));
     refused = false;
     TRY(InsertDisks(session, made));
@@ -178,40 +182,39 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const Creation&
   return created;
 }
 
-Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& wanted,
-                                          std::int64_t kept_gb) const {
-  const bool grows = wanted.spec.cpus == 0;  // The instance has its place already.
+Result<void> InstanceStore::ClaimCapacity(Session& session, const NodeId& node,
+                                          const Capacity& needs, bool has_place) const {
   // The node's row is the lock of its capacity and its ports. A dry run may take seconds, in which
   // it must not hold up the node's heartbeat.
-  const auto node = TRY(session.Query(
+  const auto rows = TRY(session.Query(
       fmt::format("SELECT cpu_limit, memory_limit_mb, disk_limit_gb, drained, overhead_mb"
                   " FROM nodes WHERE name = ? AND (state = 'created' OR ?){}",
                   database_.rehearses() ? "" : " FOR UPDATE"),
-      wanted.node, grows));
-  if (node.empty()) return sf::Fail(Code::kNotFound, "node {} not found", wanted.node);
-  if (node[0].Integer(3) != 0 && !grows) {
-    return sf::Fail(Code::kNoCapacity, "node {} is drained", wanted.node);
-  }
-  const std::int64_t overhead = grows ? 0 : node[0].Integer(4);
+      node, has_place));
+  if (rows.empty()) return sf::Fail(Code::kNotFound, "node {} not found", node);
+  const Row& limit = rows.front();
+  if (limit.Integer(3) != 0 && !has_place)
+    return sf::Fail(Code::kNoCapacity, "node {} is drained", node);
+  const std::int64_t overhead = limit.Integer(4);
   const auto used =
       TRY(session.Query("SELECT" + RoomTaken("? + i.memory_surcharge_mb") +
                             " FROM instances i WHERE i.node = ? AND " + std::string(kTakesRoom),
-                        overhead, wanted.node));
+                        overhead, node));
   struct Room {
     std::string_view noun;
     std::int64_t wanted, used, limit;
   };
   const Room rooms[] = {
-      {"CPUs", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
-      {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead,
-       used[0].Integer(1), node[0].Integer(1)},
-      {"GB of disk", DiskTotalGb(wanted) + kept_gb, used[0].Integer(2), node[0].Integer(2)},
+      {"CPUs", needs.cpus, used[0].Integer(0), limit.Integer(0)},
+      {"MB of memory", needs.memory_mb > 0 ? needs.memory_mb + overhead : 0, used[0].Integer(1),
+       limit.Integer(1)},
+      {"GB of disk", needs.disk_gb, used[0].Integer(2), limit.Integer(2)},
   };
   for (const Room& room : rooms) {
     if (room.wanted > 0 && room.used + room.wanted > room.limit) {
       return sf::Fail(Code::kNoCapacity,
-                      "not enough capacity on node {}: {} of {} {} in use, {} more needed",
-                      wanted.node, room.used, room.limit, room.noun, room.wanted);
+                      "not enough capacity on node {}: {} of {} {} in use, {} more needed", node,
+                      room.used, room.limit, room.noun, room.wanted);
     }
   }
   return {};
@@ -268,21 +271,6 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
       {.first = end_old, .predecessor = &old, .keeps_deadline = handover.keeps_deadline});
 }
 
-Result<void> InstanceStore::Revive(const Instance& instance) {
-  Instance more = instance;
-  more.spec.disks.clear();  // They are still counted.
-  more.disk_gb = 0;
-  const InstanceSpec& spec = more.spec;
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const Limits limits = TRY(LockNamespace(session, spec.name_space));
-    TRY(CheckLimits(session, spec.name_space, limits,
-                    {{"cpus", spec.cpus}, {"memory", spec.memory_mb}}));
-    TRY(ClaimCapacity(session, more));
-    TRY(ChangeState(session, instance.uuid, Transition::kRevive));
-    return {};
-  });
-}
-
 Result<void> InstanceStore::ClaimDisk(const Instance& instance, std::int64_t disk_gb) {
   if (disk_gb <= DiskTotalGb(instance)) return {};
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
@@ -290,13 +278,9 @@ Result<void> InstanceStore::ClaimDisk(const Instance& instance, std::int64_t dis
     const auto row =
         TRY(session.Query("SELECT disk_gb FROM instances WHERE uuid = ?", instance.uuid));
     if (row.empty()) return {};
-    Instance more;
-    more.node = instance.node;
-    more.spec.cpus = 0;
-    more.spec.memory_mb = 0;
-    more.disk_gb = disk_gb - row[0].Integer(0);
+    const Capacity more{.disk_gb = disk_gb - row[0].Integer(0)};
     TRY(CheckLimits(session, instance.spec.name_space, limits, {{"disk", more.disk_gb}}));
-    TRY(ClaimCapacity(session, more));
+    TRY(ClaimCapacity(session, instance.node, more, /*has_place=*/true));
     TRY(session.Execute("UPDATE instances SET disk_gb = ?, version = version + 1 WHERE uuid = ?",
                         disk_gb, instance.uuid));
     return {};

@@ -14,11 +14,13 @@
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
+#include "node/store/instances/stop_times.h"
 #include "node/store/instances/undo_store.h"
 #include "node/store/metadata.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/tags.h"
 
 namespace sf::store {
 namespace {
@@ -70,14 +72,14 @@ Result<std::vector<Neighbour>> InstanceStore::Tagged(const NamespaceId& name_spa
   std::vector<Neighbour> neighbours;
   for (const Row& row : rows) {
     const json metadata = json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false);
-    if (!metadata.is_object()) continue;
-    Neighbour neighbour{NodeId(row.Text(0)), {}, InstanceId(row.Text(2))};
-    for (const json& tag : metadata.value("tags", json::array())) {
-      if (tag.is_string()) neighbour.tags.push_back(tag.get<std::string>());
-    }
-    neighbours.push_back(std::move(neighbour));
+    neighbours.push_back({NodeId(row.Text(0)), TagsOf(metadata), InstanceId(row.Text(2))});
   }
   return neighbours;
+}
+
+std::string CurrentCreator() {
+  const Actor& actor = ActorScope::Current();
+  return actor.part.empty() ? actor.name_space + "/" + actor.key : actor.part;
 }
 
 Result<std::vector<Instance>> SelectInstances(Session& session, const InstanceFilter& filter) {
@@ -248,14 +250,16 @@ Result<void> InstanceStore::Lock(const Instance& instance) {
 }
 
 // The stored description may have fields of a newer release, which must stay.
-Result<void> InstanceStore::RecordRequest(const InstanceId& id, const Instance& wanted) {
+Result<void> InstanceStore::RecordRequest(const Instance& is, const Instance& wanted) {
   const InstanceSpec& spec = wanted.spec;
-  TRY(database_.Execute(
-      "UPDATE instances SET spec = JSON_SET(spec, '$.delete_after', CAST(? AS SIGNED), "
-      "'$.placed_on',"
-      " NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0), version = version + 1 WHERE uuid = ?",
-      spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, id));
-  return {};
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(session.Execute(
+        "UPDATE instances SET spec = JSON_SET(spec, '$.delete_after', CAST(? AS SIGNED),"
+        " '$.placed_on', NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0),"
+        " version = version + 1 WHERE uuid = ?",
+        spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, is.uuid));
+    return is.leased == wanted.leased ? Result<void>() : ResetStopTime(session, is.uuid);
+  });
 }
 
 Result<std::vector<DeviceHolder>> InstanceStore::DeviceHolders() const {
@@ -344,14 +348,6 @@ Result<void> InstanceStore::ReplaceMessage(const Instance& instance, const std::
     return events_.Add(session,
                        {.object_type = "instance", .object = instance.uuid.value, .message = text});
   });
-}
-
-Result<void> InstanceStore::WantPower(const InstanceId& id, bool on) {
-  TRY(database_.Execute(
-      "UPDATE instances SET power_wanted = ?, power_ons = power_ons + ?, version = version + 1"
-      " WHERE uuid = ? AND state = 'created' AND power_wanted <> ?",
-      on ? 1 : 0, on ? 1 : 0, id, on ? 1 : 0));
-  return {};
 }
 
 Result<void> InstanceStore::WantPause(const InstanceId& id) {

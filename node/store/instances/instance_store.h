@@ -11,6 +11,7 @@
 
 #include "node/model/event.h"
 #include "node/model/instance.h"
+#include "node/model/node_record.h"
 #include "node/model/placement.h"
 #include "node/model/scope.h"
 #include "node/store/event_store.h"
@@ -24,14 +25,23 @@ namespace sf::store {
 inline constexpr std::string_view kTakesRoom =
     "(i.state IN ('initial', 'creating', 'created', 'delete-wait')"
     " OR (i.state = 'error' AND (i.lost_from <> '' OR i.power_state <> 'initial')))";
-/// SQL for their use of CPUs, memory and disk. Failed instances use only disk. `overhead` is SQL
-/// for the memory that each one needs besides its guest's.
-inline std::string RoomTaken(std::string_view overhead) {
+/// SQL for IsReleased().
+inline constexpr std::string_view kIsReleased =
+    "(i.releases_capacity AND NOT i.power_wanted AND i.power_state NOT IN ('on', 'paused'))";
+/// SQL for ClaimsCpus().
+inline std::string ClaimsCpusInSql() {
+  return fmt::format("((i.state <> 'error' OR i.lost_from <> '') AND NOT {})", kIsReleased);
+}
+/// SQL for two sums over the instances with `condition`. `overhead` is SQL for the memory that each
+/// one needs besides its guest's.
+inline std::string SumOfCpusAndMemory(std::string_view condition, std::string_view overhead) {
   return fmt::format(
-      " COALESCE(SUM(IF(i.state = 'error' AND i.lost_from = '', 0, i.cpus)), 0),"
-      " COALESCE(SUM(IF(i.state = 'error' AND i.lost_from = '', 0, i.memory_mb + {})), 0),"
-      " COALESCE(SUM(i.disk_gb), 0)",
-      overhead);
+      " COALESCE(SUM(IF({0}, i.cpus, 0)), 0), COALESCE(SUM(IF({0}, i.memory_mb + {1}, 0)), 0)",
+      condition, overhead);
+}
+/// SQL for their use of CPUs, memory and disk.
+inline std::string RoomTaken(std::string_view overhead) {
+  return SumOfCpusAndMemory(ClaimsCpusInSql(), overhead) + ", COALESCE(SUM(i.disk_gb), 0)";
 }
 
 /// Ports for the consoles and screens of instances, including both ends.
@@ -92,7 +102,7 @@ class InstanceStore {
   Result<void> Lock(const Instance& instance);
   Result<std::vector<DeviceHolder>> DeviceHolders() const;
   /// Records the lifetime, the lease and the node that `wanted` asks for.
-  Result<void> RecordRequest(const InstanceId& id, const Instance& wanted);
+  Result<void> RecordRequest(const Instance& is, const Instance& wanted);
   /// Claims the space of disks whose images were unknown at Create(). kNoCapacity.
   Result<void> ClaimDisk(const Instance& instance, std::int64_t disk_gb);
 
@@ -139,8 +149,6 @@ class InstanceStore {
   /// delete-wait -> deleted. Frees its ports and addresses.
   Result<void> Deleted(const InstanceId& id);
 
-  /// error -> created, for an instance that was built. kNoCapacity if its room was given away.
-  Result<void> Revive(const Instance& instance);
   /// Records why its host cannot run it now. It stays created, and its next power state clears the
   /// message.
   Result<void> RecordObstacle(const InstanceId& id, const std::string& message,
@@ -150,7 +158,12 @@ class InstanceStore {
   Result<void> ReplaceMessage(const Instance& instance, const std::string& message);
   /// Records that its owner has paused it. Any other power state clears that.
   Result<void> WantPause(const InstanceId& id);
-  Result<void> WantPower(const InstanceId& id, bool on);
+  /// Records that it should run, and sets its stop time. A failed instance that was built becomes
+  /// created. kNoCapacity if it has given back its CPUs and memory, and others have taken them.
+  Result<void> WantPowerOn(const InstanceId& id);
+  Result<void> WantPowerOff(const InstanceId& id);
+  /// Moves the stop times on `node` that have passed to `seconds` from now.
+  Result<void> PostponeOverdueStops(const NodeId& node, std::int64_t seconds);
   /// Records whether the owner of a group's member has asked its guest to power off.
   Result<void> RecordShutdownRequest(const InstanceId& id, bool requested);
   /// Records the power state that its node sees. `switched_off`: by its guest or owner, so it must
@@ -166,7 +179,7 @@ class InstanceStore {
   Result<std::int64_t> Reap(double age_s, int limit);
 
  private:
-  struct Creation {
+  struct CreateOptions {
     First first = {};
     Repeatable repeatable = {};
     const Instance* predecessor = nullptr;
@@ -174,13 +187,14 @@ class InstanceStore {
   };
 
   Result<Instance> CreateOnAny(const Instance& wanted, const Placement& placement,
-                               const Creation& creation);
+                               const CreateOptions& options);
   /// `refused`: only this node cannot take it, so another may.
-  Result<Instance> CreateOn(const Instance& wanted, const Creation& creation, const Event& placed,
-                            bool& refused);
-  /// The node also needs space for `kept_gb` of a predecessor's disks.
-  Result<void> ClaimCapacity(Session& session, const Instance& wanted,
-                             std::int64_t kept_gb = 0) const;
+  Result<Instance> CreateOn(const Instance& wanted, const CreateOptions& options,
+                            const Event& placed, bool& refused);
+  /// Checks that the node has capacity for `needs`, and locks it until the transaction ends. A node
+  /// that is drained or down refuses, unless the instance has its place there already.
+  Result<void> ClaimCapacity(Session& session, const NodeId& node, const Capacity& needs,
+                             bool has_place) const;
   /// Gives the instance ports for its console and its screen.
   Result<void> ClaimPorts(Session& session, Instance& instance) const;
   /// The first free port of `node` from `from` on, and then from the beginning of the range.
@@ -190,6 +204,9 @@ class InstanceStore {
   EventStore& events_;
   const PortRange ports_;
 };
+
+/// Returns Creation::by for the actor of this thread.
+std::string CurrentCreator();
 
 Result<std::vector<Instance>> SelectInstances(Session& session, const InstanceFilter& filter);
 

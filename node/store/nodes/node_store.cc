@@ -23,17 +23,20 @@ using nlohmann::json;
 
 /// Selects one node, or all if the name is empty.
 std::string SelectNodes(bool with_use) {
+  constexpr std::string_view kOverhead = "n.overhead_mb + i.memory_surcharge_mb";
   return fmt::format(
       "SELECT{}, {} FROM nodes n {}"
       " WHERE n.state <> 'deleted' AND (? = '' OR n.name = ?) GROUP BY n.name ORDER BY n.name",
-      with_use ? RoomTaken("n.overhead_mb + i.memory_surcharge_mb") : " 0, 0, 0",
+      with_use ? RoomTaken(kOverhead) + "," + SumOfCpusAndMemory(kIsReleased, kOverhead)
+               : " 0, 0, 0, 0, 0",
       ColumnsOf<NodeRecord>("n"),
       with_use ? fmt::format("LEFT JOIN instances i ON i.node = n.name AND {}", kTakesRoom) : "");
 }
 
 Result<NodeRecord> ToNode(const Row& row) {
-  NodeRecord node = TRY(ReadRecord<NodeRecord>(row, 3));
+  NodeRecord node = TRY(ReadRecord<NodeRecord>(row, 5));
   node.used = {row.Integer(0), row.Integer(1), row.Integer(2)};
+  node.released = {row.Integer(3), row.Integer(4)};
   return node;
 }
 

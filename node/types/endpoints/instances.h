@@ -13,6 +13,7 @@
 #include "node/types/instance_view.h"
 #include "node/types/interface.h"
 #include "node/types/scope.h"
+#include "node/types/tags.h"
 #include "node/types/usage.h"
 
 namespace sf::endpoints {
@@ -65,6 +66,16 @@ inline constexpr Endpoint<DeadlineRequest, InstanceView> kSetDeleteAfter = {
      .summary =
          "Schedule an instance for deletion this many seconds from now; null cancels the schedule",
      .errors = {406, 409}}};
+
+inline constexpr Endpoint<TagChange, Tags> kChangeTags = {
+    {.id = "changeTags",
+     .method = kPost,
+     .path = "/instances/{ref}/tags",
+     .summary = "Add and remove tags in one step, and keep the others; returns all its tags. They "
+                "are the metadata entry tags.",
+     .repeat = Repeat::kSafe,
+     .errors = {409},
+     .example = R"(["web", "lesson4"])"}};
 
 inline constexpr Endpoint<Empty, void> kRenewLease = {
     {.id = "renewLease",
@@ -228,12 +239,14 @@ inline constexpr Endpoint<Empty, void> kShutDownInstance = {
      .errors = {406, 409},
      .latency = Latency::kGuest}};
 
-inline constexpr Endpoint<Empty, void> kPowerOnInstance = {{.id = "powerOnInstance",
-                                                            .method = kPost,
-                                                            .path = "/instances/{ref}/poweron",
-                                                            .summary = "Power on the instance",
-                                                            .errors = {406, 409},
-                                                            .latency = Latency::kGuest}};
+inline constexpr Endpoint<Empty, void> kPowerOnInstance = {
+    {.id = "powerOnInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/poweron",
+     .summary = "Power on the instance. In a namespace with stop_after, this claims its CPUs and "
+                "memory, and sets a new stop time, even if it is already running.",
+     .errors = {406, 409, 507},
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kPauseInstance = {{.id = "pauseInstance",
                                                           .method = kPost,

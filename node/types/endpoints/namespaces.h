@@ -106,6 +106,16 @@ inline constexpr Endpoint<LimitsRequest, NamespaceView> kSetLimits = {
      .access = Access::kParent,
      .errors = {403, 409, 507}}};
 
+inline constexpr Endpoint<StopAfterRequest, NamespaceView> kSetNamespaceStopAfter = {
+    {.id = "setNamespaceStopAfter",
+     .method = kPut,
+     .path = "/auth/namespaces/{name}/stop-after",
+     .summary = "Stop the instances of the namespace and its children this many seconds after each "
+                "start, and free the CPUs and memory of stopped ones. Group members and leased "
+                "instances are exempt.",
+     .access = Access::kAdmin,
+     .errors = {409}}};
+
 inline constexpr Endpoint<BudgetRequest, NamespaceView> kSetBudget = {
     {.id = "setBudget",
      .method = kPut,

@@ -31,7 +31,7 @@ OF_AN_OBJECT = routes("""
     /instances/{ref} GET|POST/interfaces GET|POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
     /instances/{ref} GET|POST/snapshot GET|POST/named-snapshots DELETE/named-snapshots/{snapshot}
     /instances/{ref} POST/rebootsoft POST/reboothard POST/poweroff POST/poweroffsoft POST/poweron
-    /instances/{ref} POST/pause POST/unpause POST/remove-key
+    /instances/{ref} POST/pause POST/unpause POST/remove-key POST/tags
     /interfaces/{uuid} GET POST/float POST/defloat
     /label/{namespace}/{name} GET|POST|DELETE
     /named-snapshots/{uuid} POST/restore POST/clone

@@ -28,7 +28,7 @@ OF_PARENTS = {("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"
 # Routes for the namespace system, and no other one without a budget. All other routes are for any client with a token.
 ADMIN = OF_PARENTS | {
     ("GET", "/blobs"), ("PUT", "/auth/namespaces/{name}/budget"), ("PUT", "/auth/namespaces/{name}/reach"),
-    ("PUT", "/auth/namespaces/{name}/public-ports"),
+    ("PUT", "/auth/namespaces/{name}/public-ports"), ("PUT", "/auth/namespaces/{name}/stop-after"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),

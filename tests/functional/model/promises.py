@@ -50,24 +50,29 @@ def check_owners(before, after):
 
 
 class Room:
-    """Counts what built instances use. A limit holds for the instances that are requested after it was set."""
+    """Counts what built instances use. A limit holds for the instances that are requested after it was set. Once a
+    namespace has had stop-after, only its running instances and its members are sure to use CPUs and memory."""
 
     def __init__(self):
         self.older = set()
         self.addresses = set()
         self.large_blobs = set()
+        self.releasing = set()
 
     def use_of(self, instances):
         use = collections.Counter()
         for one in instances:
             if one["state"] == "created":
                 disk = sum(disk["size"] or 2 * (disk["blob_uuid"] in self.large_blobs) for disk in one["disks"])
-                use.update(cpus=one["cpus"], memory=one["memory"], disk=disk, instances=1)
+                use.update(disk=disk, instances=1)
+                if one["power_state"] != "off" or "group_uuid" in one or one["namespace"] not in self.releasing:
+                    use.update(cpus=one["cpus"], memory=one["memory"])
         return use
 
     def check(self, before, after):
         self.large_blobs |= {blob["uuid"] for one in after["artifacts"].values() for blob in one["blobs"].values()
                              if blob["sha256"] == DIGESTS["large"]}
+        self.releasing |= {name for name, space in after["auth/namespaces"].items() if space["stop_after"]}
         self.addresses |= {nic["floating"] for nic in after["interfaces"].values()}
         for name, node in after["nodes"].items():
             use = self.use_of(one for one in after["instances"].values() if one["node"] == name)

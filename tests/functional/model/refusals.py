@@ -106,6 +106,16 @@ def lacks_room(call):
         use_of(call.world, node=node["name"])["cpus"] + call.request["cpus"] > node["limit"]["cpus"] for node in nodes)
 
 
+def start_lacks_capacity(call):
+    """The use includes the instance itself."""
+    if call.verb != "poweron" or not call.instance or call.instance["power_state"] != "off":
+        return False
+    limits, use = call.world["auth/namespaces"][call.owner]["limits"], use_of(call.world, call.owner)
+    node = call.world["nodes"][call.instance["node"]]
+    return (any(use[resource] > limits.get(resource, use[resource]) for resource in ("cpus", "memory"))
+            or use_of(call.world, node=node["name"])["cpus"] > node["limit"]["cpus"])
+
+
 def lacks_device(call):
     """The first node has the only device."""
     world = call.world
@@ -223,6 +233,7 @@ CAUSES = (
     ("a limit is reached", (507,), exceeds_limit),
     ("the device is not to be had", (507,), lacks_device),
     ("no node has room", (507,), lacks_room),
+    ("others have the CPUs or the memory that it gave back", (507,), start_lacks_capacity),
     ("its node is drained", (409, 507), lambda call: call.request and call.instance
      and call.world["nodes"][call.instance["node"]]["drained"]),
     ("an image is unknown", (404,), image_is_unknown),

@@ -9,8 +9,9 @@ from model.group_steps import PORTS, GroupSteps, appearing
 from model.machine import NotPossible, step
 from model.promises import promise
 from model.requests import FIELDS, changed, one_of
-from model.world import is_stored
+from model.world import is_stored, serves
 from support.pci import CARD
+from support.stop_times import make_overdue
 
 OFFICE = ["198.51.100.0/24"]
 WITHOUT_STEP = {
@@ -39,6 +40,7 @@ WITHOUT_STEP = {
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",
              "blobs": "uuid", "auth/namespaces": "name", "nodes": "name"}
 METADATA_CALLS = ("PUT {}/metadata/{}", "POST {}/metadata", "DELETE {}/metadata/{}")
+KEPT_BY_A_REBUILD = ("name", "memory", "delete_at", "metadata", "ssh_key", "created_at", "created_by")
 POWER = {"poweroff": "off", "poweron": ANY, "pause": "paused", "unpause": "on"}
 
 
@@ -111,6 +113,41 @@ class AllSteps(GroupSteps):
         self.call(f"POST {path}/{verb}")
         promise(self.get(path)["power_state"] == POWER[verb], "the power state is as requested", self.get(path))
 
+    def set_stop_after(self, seconds):
+        self.admin("PUT /auth/namespaces/OWNER/stop-after", stop_after=seconds)
+        self.look({("auth/namespaces", self.owner): {"stop_after": seconds}})
+
+    @step("PUT /auth/namespaces/{name}/stop-after", seconds=one_of(None, 3600, 7200))
+    def stop_after(self, seconds):
+        self.set_stop_after(seconds)
+        for one in filter(serves, self.world.of("instances", self.owner)):
+            promise(("stop_at" in one) == bool(seconds and "group_uuid" not in one),
+                    "each running instance has a stop time, except for members", one)
+
+    @step(by_timer=one_of(False, False, True))
+    def take_turns(self, by_timer):
+        """Another instance takes the place of a stopped one, which is then started. Chance alone seldom does that."""
+        first = self.pick("instances", lambda one: serves(one) and "group_uuid" not in one)
+        self.set_stop_after(3600)
+        if by_timer:
+            self.calls.append(f"the stop time of {first['name']} comes")
+            make_overdue(self.nodes[0], first["uuid"])
+            self.wait_until_none(lambda: [*filter(serves, [self.world["instances"][first["uuid"]]])],
+                                 "an instance stops at its stop time")
+        else:
+            self.call(f"POST /instances/{first['uuid']}/poweroff")
+        self.look(appearing(self.call("POST /instances", name="turn", cpus=1 + self.position, memory=64,
+                                      disk=[{"size": 1}])))
+        self.call(f"POST /instances/{first['uuid']}/poweron")
+
+    @step("POST /instances/{ref}/tags", add=one_of([], ["a"], ["a", "b"]), remove=one_of([], ["a"]))
+    def tag(self, add, remove):
+        one = self.pick("instances")
+        kept = [tag for tag in one["metadata"].get("tags", []) if tag not in remove]
+        tags = list(dict.fromkeys(kept + add))
+        promise(self.must(f"POST /instances/{one['uuid']}/tags", add=add, remove=remove) == tags, "other tags stay")
+        return {("instances", one["uuid"]): {"metadata": changed(one["metadata"], {"tags": tags or None})}}
+
     @step("POST /instances/{ref}/deleteafter", seconds=one_of(None, 3600))
     def delete_later(self, seconds):
         key = self.pick("instances")["uuid"]
@@ -137,7 +174,7 @@ class AllSteps(GroupSteps):
     def rebuild(self, cpus, image):
         old = self.pick("instances")
         new = self.call(f"POST /instances/{old['uuid']}/rebuild", cpus=cpus, image=image)
-        kept = {field: old[field] for field in ("name", "memory", "delete_at", "metadata", "ssh_key")}
+        kept = {field: old[field] for field in KEPT_BY_A_REBUILD}
         return {("instances", old["uuid"]): None, ("instances", new["uuid"]): {**kept, "cpus": cpus or old["cpus"]}}
 
     def request_of(self, instance):
@@ -159,7 +196,7 @@ class AllSteps(GroupSteps):
         promise(fields == ({"cpus"} if request["cpus"] != old["cpus"] else set()), "only its CPUs differ", change)
         if dry_run or change["verdict"] == "unchanged":
             return None
-        kept = {field: old[field] for field in ("name", "memory", "delete_at", "metadata", "ssh_key")}
+        kept = {field: old[field] for field in KEPT_BY_A_REBUILD}
         return {("instances", old["uuid"]): None, ("instances", change["uuid"]): {**kept, "cpus": request["cpus"]}}
 
     @step("PUT /networks/{ref}")

@@ -19,6 +19,7 @@ from model.group_steps import GroupSteps
 from model.requests import FILES
 from model.steps import WITHOUT_STEP, AllSteps
 from support.pci import MadeUpPci
+from support.stop_times import QuickNode
 from support.three_nodes import ThreeNodes
 
 STEPS = int(os.environ.get("SF_STEPS", 5000 if LONG else 0))
@@ -29,6 +30,7 @@ class Model(ThreeNodes):
     """libvirt's test driver runs in libvirtd, so that domains outlive a daemon, and the test can play their guests."""
 
     prefix, port = "model", 17400
+    kind = QuickNode
     options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": str(6 / os.cpu_count()),
                "IMAGE_CHECK_INTERVAL": "600"}
 

@@ -9,14 +9,14 @@ PLAIN_FIELDS = ("cpus", "memory", "ssh_key", "user_data")
 # Only a call of an object's owner may change these fields.
 OWNERS_FIELDS = {
     "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", "devices",
-                  *PLAIN_FIELDS),
+                  "created_at", "created_by", *PLAIN_FIELDS),
     "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "from", "published",
                    "metadata"),
     "networks": ("name", "namespace", "netblock", "provide_nat", "floating_gateway", "metadata", "reach",
                  "any_address", "isolated"),
     "groups": ("name", "namespace", "keep", "surge", "instance", "published", "metadata"),
     "artifacts": ("source_url", "max_versions", "versions", "metadata"),
-    "auth/namespaces": ("keys", "lesser_keys", "trust", "limits", "metadata", "reach"),
+    "auth/namespaces": ("keys", "lesser_keys", "trust", "limits", "metadata", "reach", "stop_after"),
     "nodes": ("drained", "metadata"),
 }
 
@@ -49,6 +49,8 @@ class World(dict):
                               for one in self["instances"].values() for nic in one["interfaces"]}
         for network in self["networks"].values():
             network.setdefault("isolated", False)
+        for space in self["auth/namespaces"].values():
+            space.setdefault("stop_after", None)
         for artifact in self["artifacts"].values():
             artifact["versions"] = [artifact["blobs"][i]["sha256"] for i in sorted(artifact["blobs"], key=int)]
 

@@ -63,6 +63,22 @@ using Names = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE("Place: stopped instances count for the rank, and not for the filters") {
+  Scene scene({Node("a"), Node("b", {4, 0, 0})});
+  scene.nodes[0].released = {12, 0, 0};
+  CHECK(scene.Ranked() == Names{"b", "a"});
+  CHECK(scene.Place()->ranked[1].why == "-30 % of its cpus left if its stopped instances ran");
+}
+
+TEST_CASE("Place: an instance that is created released needs only a node that could run it") {
+  Scene scene({Node("full", {10, 1000, 0}), Node("small")}, {2, 100, 1});
+  scene.nodes[1].limit.cpus = 1;
+  scene.wanted.power_wanted = false;
+  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Contains("full has 0 of 10 CPUs free"));
+  scene.wanted.releases_capacity = true;
+  CHECK(scene.Ranked() == Names{"full"});
+}
+
 TEST_CASE("Place: the node with most left of its scarcest resource comes first") {
   const Scene scene({Node("a", {0, 500, 0}), Node("b", {6, 0, 0}), Node("c", {4, 0, 45})});
   CHECK(scene.Ranked() == Names{"c", "a", "b"});

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Records whether an instance should run. The transaction of a start claims what the guest needs.
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "node/base/reference.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/instances/instance_states.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/instances/stop_times.h"
+#include "node/types/error.h"
+
+namespace sf::store {
+namespace {
+
+/// Its disks are local, so the instance cannot start on another node as it is.
+tl::unexpected<Error> SuggestMove(Error full, const Instance& instance) {
+  if (full.code != Code::kNoCapacity || !instance.releases_capacity)
+    return tl::unexpected(std::move(full));
+  full.message += fmt::format(
+      "; stop another instance there, or move this one to a node with capacity: "
+      "sf instance snapshot {0} move && sf instance restore {0} move",
+      ReferenceTo(instance.spec.name_space.value, instance.spec.name));
+  return WithShortage(Shortage::kCapacity, Because(Reason::kNoRoom, tl::unexpected(full)));
+}
+
+}  // namespace
+
+Result<void> InstanceStore::WantPowerOn(const InstanceId& id) {
+  const NamespaceId owner = TRY(Find(id)).spec.name_space;
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const NamespaceRules rules = TRY(LockNamespaceRules(session, owner));
+    TRY(session.Query("SELECT 1 FROM instances WHERE uuid = ? FOR UPDATE", id));
+    const auto found = TRY(SelectInstances(session, {.uuid = id}));
+    if (found.empty()) return sf::Fail(Code::kNotFound, "instance {} not found", id);
+    const Instance& was = found.front();
+    if (was.state != InstanceState::kCreated && !CanBeRevived(was))
+      return sf::Fail(Code::kNotReady, "instance {} is {}", id, ToString(was.state));
+
+    if (!ClaimsCpus(was)) {
+      const InstanceSpec& spec = was.spec;
+      TRY(CheckLimits(session, owner, rules.limits,
+                      {{"cpus", spec.cpus}, {"memory", spec.memory_mb}}));
+      const Capacity needs{spec.cpus, spec.memory_mb + was.memory_surcharge_mb};
+      const auto claimed =
+          ClaimCapacity(session, was.node, needs, /*has_place=*/was.releases_capacity);
+      if (!claimed) return SuggestMove(claimed.error(), was);
+    }
+    if (CanBeRevived(was)) TRY(ChangeState(session, id, Transition::kRevive));
+
+    Instance started = was;
+    SetStopTime(started, rules);
+    if (was.power_wanted && !was.releases_capacity && !started.releases_capacity) return {};
+    TRY(session.Execute(
+        "UPDATE instances SET power_wanted = TRUE, power_ons = power_ons + ?, stop_at = ?,"
+        " releases_capacity = ?, version = version + 1 WHERE uuid = ?",
+        was.power_wanted ? 0 : 1, started.stop_at, started.releases_capacity, id));
+    return {};
+  });
+}
+
+Result<void> InstanceStore::WantPowerOff(const InstanceId& id) {
+  TRY(
+      database_.Execute("UPDATE instances SET power_wanted = FALSE, version = version + 1"
+                        " WHERE uuid = ? AND state = 'created' AND power_wanted",
+                        id));
+  return {};
+}
+
+Result<void> InstanceStore::PostponeOverdueStops(const NodeId& node, std::int64_t seconds) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    for (const Row& row : TRY(session.Query(
+             "SELECT uuid FROM instances WHERE node = ?"
+             " AND state IN ('initial', 'creating', 'created', 'error') AND power_wanted"
+             " AND stop_at > 0 AND stop_at <= UNIX_TIMESTAMP(NOW(6)) ORDER BY uuid FOR UPDATE",
+             node))) {
+      TRY(
+          session.Execute("UPDATE instances SET stop_at = UNIX_TIMESTAMP(NOW(6)) + ?,"
+                          " version = version + 1 WHERE uuid = ?",
+                          seconds, row.Text(0)));
+      TRY(events_.Add(session, {.object_type = "instance",
+                                .object = row.Text(0),
+                                .message = "stop time postponed, because it passed while the node "
+                                           "or the database was down"}));
+    }
+    return {};
+  });
+}
+
+}  // namespace sf::store

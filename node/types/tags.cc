@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/types/tags.h"
+
+#include <algorithm>
+
+#include "node/base/text.h"
+
+namespace sf {
+
+Tags ReadTags(const nlohmann::json& value) {
+  Tags tags;
+  if (!value.is_array()) return tags;
+  for (const nlohmann::json& tag : value) {
+    if (tag.is_string()) tags.push_back(tag.get<std::string>());
+  }
+  return tags;
+}
+
+Tags TagsOf(const nlohmann::json& metadata) {
+  const auto found = metadata.find(kTagsKey);
+  return found == metadata.end() ? Tags() : ReadTags(*found);
+}
+
+bool HasTag(const nlohmann::json& metadata, std::string_view tag) {
+  return std::ranges::count(TagsOf(metadata), tag) > 0;
+}
+
+Result<void> CheckNewTag(const std::string& tag) {
+  constexpr std::size_t kMaxBytes = 255;
+  if (tag.empty() || tag.size() > kMaxBytes)
+    return Fail(Code::kInvalid, "a tag must be 1 to {} bytes long", kMaxBytes);
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  if (std::ranges::any_of(tag, is_control) || Trimmed(tag) != tag) {
+    return Fail(Code::kInvalid,
+                "a tag must not contain control characters, or begin or end with a space");
+  }
+  if (tag.find(',') != std::string::npos)
+    return Fail(Code::kInvalid, "tag '{}' contains a comma; specify each tag separately", tag);
+  return {};
+}
+
+Tags TagChange::AppliedTo(Tags tags) const {
+  for (const std::string& tag : remove) std::erase(tags, tag);
+  for (const std::string& tag : add) {
+    if (std::ranges::count(tags, tag) == 0) tags.push_back(tag);
+  }
+  return tags;
+}
+
+}  // namespace sf
