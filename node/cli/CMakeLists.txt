@@ -41,6 +41,8 @@ sf_library(sf_cli
   output/progress.cc
   output/terminal.cc
   output/terminal_views.cc
+  output/namespace_views.cc
+  output/view_parts.cc
   perform.cc
   run/build_input.cc
   run/build_recipe.cc
@@ -83,6 +85,7 @@ sf_library(sf_cli
   verbs/network.cc
   verbs/node.cc
   verbs/ports.cc
+  verbs/power.cc
   verbs/quota_flags.cc
   verbs/rebuild.cc
   verbs/remove_key.cc
@@ -92,6 +95,8 @@ sf_library(sf_cli
   verbs/status.cc
   verbs/stored_images.cc
   verbs/streams.cc
+  verbs/tag_selection.cc
+  verbs/tags.cc
   verbs/node_removal.cc
   run/guest_spool.cc
   run/outage.cc

@@ -37,7 +37,8 @@ Example:
 /// others.
 constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"Daily",
-     " list show add create ssh console password rebuild snapshot restore set take invite limit "
+     " list show add create ssh console password rebuild snapshot restore tag untag set take "
+     "invite limit "
      "drain undrain "
      "delete "},
     {"Power", " poweron stop poweroff reboot pause unpause "},
@@ -45,7 +46,7 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"More", ""}};
 
 constexpr std::string_view kCommonFlags =
-    " cpus memory disk network sshkey userdata password device windows delete-after in out env "
+    " cpus memory disk network sshkey userdata password device windows delete-after tag in out env "
     "snapshot from keep ready ";
 
 struct VerbOptions {
@@ -109,6 +110,7 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
   }
   if (verb.TakesSeveral()) {
     typed.options.front().second->expected(1, -1)->allow_extra_args();
+    if (verb.SelectsByTag()) typed.options.front().second->required(false);
   }
   parser.verbs.push_back(std::move(typed));
   return app;
@@ -327,11 +329,14 @@ void Parse(Parser& parser, std::span<char*> arguments) {
     if (!typed.app->parsed()) continue;
     line.verb = typed.verb;
     auto collected = Collect(typed, words);
-    if (collected) {
-      line.arguments = *std::move(collected);
-    } else {
+    if (!collected) {
       line.error = collected.error();
+      return;
     }
+    line.arguments = *std::move(collected);
+    const std::string object = line.verb->SelectsByTag() ? line.verb->parameters.front().Key() : "";
+    if (!object.empty() && !Has(line.arguments, object) && !Has(line.arguments, "tag"))
+      line.error = UsageError(app, words, CLI::RequiredError(object));
     return;
   }
 }

@@ -18,6 +18,7 @@
 #include "node/cli/perform.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/login.h"
+#include "node/cli/verbs/tag_selection.h"
 #include "node/client/login_file.h"
 #include "node/client/settings.h"
 
@@ -87,23 +88,57 @@ Result<void> CheckAllExist(ApiClient& client, const Verb& verb, const Arguments&
   return {};
 }
 
-/// Runs the verb for one object after the other, with a line for each. Returns the exit status of
-/// the first failure.
+/// Prints a line for each object of a command that has several.
+class Tally {
+ public:
+  void Add(const std::string& object, const Result<int>& done) {
+    if (done) return Print(Printable(object) + ": done\n");
+    const int failure = Report({done.error().code, object + ": " + done.error().message});
+    if (status_ == 0) status_ = failure;
+  }
+  /// Returns the exit status of the first failure.
+  int status() const { return status_; }
+
+ private:
+  int status_ = 0;
+};
+
+/// Runs the verb for one object after the other.
 int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nlohmann::json& body,
             Style style) {
   const std::string key = verb.parameters.front().Key();
-  int status = 0;
+  Tally tally;
   for (const std::string& object : std::vector(All(arguments, key))) {
     arguments[key] = {object};
-    const auto done = Perform(client, verb, arguments, body, style, &Print);
-    if (done) {
-      Print(Printable(object) + ": done\n");
+    tally.Add(object, Perform(client, verb, arguments, body, style, &Print));
+  }
+  return tally.status();
+}
+
+/// Sends all requests before it waits for any, so that the guests of a class shut down together.
+Result<int> RunForTag(ApiClient& client, const Verb& verb, Arguments arguments) {
+  const std::string key = verb.parameters.front().Key();
+  Tally tally;
+  std::vector<std::pair<Target, std::string>> answers;
+  for (const Target& target : TRY(SelectByTag(client, verb, arguments))) {
+    auto answer = Send(client, verb.calls.front().endpoint, {target.reference}, nullptr);
+    if (answer) {
+      answers.emplace_back(target, *std::move(answer));
     } else {
-      const int failure = Report({done.error().code, object + ": " + done.error().message});
-      if (status == 0) status = failure;
+      tally.Add(target.label, tl::unexpected(answer.error()));
     }
   }
-  return status;
+  const auto finish = [&](std::string& answer) -> Result<int> {
+    const Call::Wait wait = verb.calls.front().wait;
+    if (wait != nullptr && client.patience().count() > 0) TRY(wait(client, answer));
+    if (verb.follow != nullptr) TRY(verb.follow(client, arguments, answer));
+    return 0;
+  };
+  for (auto& [target, answer] : answers) {
+    arguments[key] = {target.reference};
+    tally.Add(target.label, finish(answer));
+  }
+  return tally.status();
 }
 
 client::Listener TerminalListener() {
@@ -131,6 +166,10 @@ Result<int> Run(const CommandLine& line) {
   if (Has(arguments, "namespace") &&
       std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(arguments, "namespace"));
+  if (line.verb->SelectsByTag()) {
+    if (Has(arguments, "tag")) return RunForTag(client, verb, arguments);
+    TRY(CheckLacks(arguments, {"children"}, "requires --tag"));
+  }
   // The parser has followed the declared verb, and not the adapted one.
   if (line.verb->TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
     if (verb.name == "delete" && ::isatty(STDIN_FILENO) == 1 && TerminalColumns() > 0)

@@ -48,7 +48,8 @@ View WithIpv6(View view, const std::string& answer) {
   return view;
 }
 
-/// The client repeats a request for as long as it is too early.
+}  // namespace
+
 Result<std::string> Send(ApiClient& client, const endpoints::Operation& endpoint,
                          const client::Names& names, const json& body) {
   const InterruptionNotice notice(endpoint.method == endpoints::kGet
@@ -56,8 +57,6 @@ Result<std::string> Send(ApiClient& client, const endpoints::Operation& endpoint
                                       : "the request takes effect if the cluster has accepted it");
   return client.CallForText(endpoint, names, body);
 }
-
-}  // namespace
 
 Result<void> AddPassword(const std::string& first, View& view, std::string& last) {
   const auto instance = TRY(ParseAnswer<InstanceView>(first));

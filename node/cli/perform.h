@@ -17,6 +17,10 @@ int ExitCodeOf(Code code);
 /// Returns the output for an answer. Returns kUnavailable if `view` is for another kind of answer.
 Result<std::string> Present(ApiClient& client, const View& view, Style style, std::string answer);
 
+/// Makes one call of a verb. The client repeats the request for as long as it is too early.
+Result<std::string> Send(ApiClient& client, const endpoints::Operation& endpoint,
+                         const client::Names& names, const nlohmann::json& body);
+
 /// Makes the calls of a verb, waits for what they have started, and passes the output to `print`,
 /// also if waiting fails. Returns the exit status.
 Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& arguments,

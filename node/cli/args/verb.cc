@@ -66,6 +66,11 @@ bool Verb::TakesSeveral() const {
          view.kind == View::Kind::kNothing && run == nullptr;
 }
 
+bool Verb::SelectsByTag() const {
+  return TakesSeveral() &&
+         std::ranges::any_of(parameters, [](const Parameter& one) { return one.HasName("--tag"); });
+}
+
 bool IsDeclared(std::string_view key) {
   static const auto keys = DeclaredKeys();
   return keys.contains(key);

@@ -109,6 +109,8 @@ struct Verb {
   /// Whether it accepts several objects, one after the other. It does if it needs only an object,
   /// and shows nothing.
   bool TakesSeveral() const;
+  /// Whether --tag can select the objects in place of their names.
+  bool SelectsByTag() const;
 };
 
 /// A noun, where its objects are listed, and its verbs.

@@ -331,6 +331,28 @@ std::string AgeInWords(double moment) {
   return "0 seconds";
 }
 
+std::string DurationInWords(std::int64_t seconds) {
+  constexpr std::int64_t kMinute = 60, kHour = 3600, kDay = 24 * kHour;
+  if (seconds < kMinute) return fmt::format("{} s", std::max<std::int64_t>(seconds, 0));
+  const std::int64_t step = seconds < kDay ? kMinute : kHour;
+  const std::int64_t rounded = (seconds + step / 2) / step * step;
+  std::string text;
+  for (const auto& [count, unit] : {std::pair(rounded / kDay, "d"),
+                                    {rounded % kDay / kHour, "h"},
+                                    {rounded % kHour / kMinute, "min"}}) {
+    if (count > 0) text += fmt::format("{}{} {}", text.empty() ? "" : " ", count, unit);
+  }
+  return text;
+}
+
+std::string TimeLeftInWords(double moment) {
+  return DurationInWords(static_cast<std::time_t>(moment) - std::time(nullptr));
+}
+
+std::string LocalTime(double moment) {
+  return Time(static_cast<std::time_t>(moment), /*local=*/true);
+}
+
 std::string Printable(std::string text) {
   std::replace_if(
       text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');

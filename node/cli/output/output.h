@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -126,6 +127,12 @@ class GrowingTable {
 std::string BytesInWords(double bytes);
 /// The time since `moment`, which is in seconds since 1970: "3 days".
 std::string AgeInWords(double moment);
+/// "40 s", "2 h 5 min" or "3 d". It is rounded to minutes, or from a day on to hours.
+std::string DurationInWords(std::int64_t seconds);
+/// The same for the time until `moment`, which is in seconds since 1970.
+std::string TimeLeftInWords(double moment);
+/// Shows that moment in the user's time zone.
+std::string LocalTime(double moment);
 
 /// Replaces line ends and other control characters, which could move a terminal's cursor.
 std::string Printable(std::string text);

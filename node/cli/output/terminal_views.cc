@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/output/terminal_views.h"
 
-#include <fmt/chrono.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cctype>
@@ -12,14 +11,13 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/cli/output/boot_verdict.h"
+#include "node/cli/output/view_parts.h"
 #include "node/types/artifact.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
 #include "node/types/endpoints/networks.h"
 #include "node/types/group.h"
-#include "node/types/key_history.h"
 #include "node/types/login.h"
-#include "node/types/namespace.h"
 #include "node/types/network.h"
 
 namespace sf::cli {
@@ -29,36 +27,6 @@ std::string Capitalised(std::string_view text) {
   std::string word(text);
   if (!word.empty()) word[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(word[0])));
   return word;
-}
-
-std::string WithCommas(const std::vector<std::string>& words) {
-  return fmt::to_string(fmt::join(words, ", "));
-}
-
-std::string MemoryInWords(std::int64_t megabytes) {
-  constexpr std::int64_t kStep = 1024;
-  if (megabytes % (kStep / 2) != 0 || megabytes < kStep) return fmt::format("{} MiB", megabytes);
-  return fmt::format("{} GiB", static_cast<double>(megabytes) / kStep);
-}
-
-/// Null instead of a list allows everything.
-std::string ReachInWords(const nlohmann::json& list) {
-  const auto names = ReadAnswer<std::vector<std::string>>(list);
-  if (!names) return "everything";
-  return names->empty() ? "nothing" : WithCommas(*names);
-}
-
-template <class Object, class Describe>
-std::string TableOf(const std::vector<Object>& objects, Style style, Describe describe) {
-  std::vector<Cells> rows;
-  rows.reserve(objects.size());
-  for (const Object& object : objects) rows.push_back(describe(object));
-  return RenderTable(describe(Object()), rows, style);
-}
-
-/// Returns a table to show below a record, unless it is empty.
-std::string Section(std::string_view title, const std::vector<Cells>& rows, Style style) {
-  return rows.empty() ? "" : fmt::format("\n{}\n{}", title, RenderTable(rows.front(), rows, style));
 }
 
 std::string ImageInWords(const DiskSpec& disk) {
@@ -118,6 +86,8 @@ Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePo
           {"Memory", MemoryInWords(instance.memory_mb)},
           {"Disk", instance.disk_total_gb > 0 ? fmt::format("{} GB", instance.disk_total_gb) : ""},
           {"PCI devices", instance.devices},
+          {"Tags", WithCommas(TagsOf(instance.metadata))},
+          {"Will be stopped", instance.stop_at, Format::kTime},
           {"Will be deleted", instance.delete_at, Format::kTime},
           {"Undo until", instance.undo_until, Format::kTime},
           {"UUID", instance.uuid}};
@@ -135,6 +105,8 @@ Cells InstanceDetails(const InstanceView& instance) {
   const char* const uefi = instance.secure_boot ? "UEFI with secure boot" : "UEFI";
   const std::size_t user_data = DecodeBase64(instance.user_data.value_or("")).value_or("").size();
   Cells cells = {{"Namespace", instance.name_space},
+                 {"Created", instance.created_at, Format::kTime},
+                 {"Created by", instance.created_by},
                  {"Node", instance.node},
                  {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
                  {"TPM", instance.windows ? "2.0" : ""},
@@ -146,7 +118,9 @@ Cells InstanceDetails(const InstanceView& instance) {
     cells.emplace_back("SSH key", std::string(Trimmed(key)));
   cells.emplace_back("User data",
                      user_data == 0 ? "" : BytesInWords(static_cast<double>(user_data)));
-  cells.emplace_back("Metadata", instance.metadata);
+  nlohmann::json metadata = instance.metadata;
+  if (!TagsOf(metadata).empty()) metadata.erase(kTagsKey);  // The summary has them.
+  cells.emplace_back("Metadata", metadata);
   return cells;
 }
 
@@ -203,57 +177,6 @@ std::string ServicesInWords(const NetworkView& network) {
   return services.empty() ? "none" : WithCommas(services);
 }
 
-std::string KeyInWords(const std::string& name, const LesserKeyView& rights) {
-  std::vector<std::string> limits;
-  if (rights.read_only) limits.emplace_back("read-only");
-  if (const std::time_t end = rights.expires_at.value_or(0); end > 0)
-    limits.push_back(fmt::format("until {:%Y-%m-%d %H:%M} UTC", fmt::gmtime(end)));
-  return limits.empty() ? name : fmt::format("{} ({})", name, WithCommas(limits));
-}
-
-/// Returns an empty text if `amounts` lacks the resource.
-std::string AmountInWords(const Limits& amounts, std::string_view resource) {
-  const auto found = amounts.find(resource);
-  if (found == amounts.end()) return "";
-  if (resource == "memory") return MemoryInWords(found->second);
-  return fmt::format("{}{}", found->second, resource == "disk" ? " GB" : "");
-}
-
-constexpr std::pair<std::string_view, const char*> kResourceTitles[] = {
-    {"cpus", "CPUs"},
-    {"memory", "Memory"},
-    {"disk", "Disk"},
-    {"instances", "Instances"},
-    {"addresses", "Floating addresses"},
-    {"networks", "Networks"},
-    {"devices", "PCI devices"},
-    {"namespaces", "Children"}};
-
-std::string QuotaSection(const NamespaceView& space, Style style) {
-  std::vector<Cells> rows;
-  for (const auto& [resource, title] : kResourceTitles) {
-    const std::string used = AmountInWords(space.used.value_or(Limits()), resource);
-    const std::string limit = AmountInWords(space.limits, resource);
-    const bool needs_limit = resource == "devices" && space.name != "system";
-    if (limit.empty() && (used.empty() || needs_limit)) continue;
-    rows.push_back(
-        {{"RESOURCE", title}, {"USED", used}, {"LIMIT", limit.empty() ? "no limit" : limit}});
-  }
-  return Section("Quota", rows, style);
-}
-
-std::string BudgetSection(const NamespaceView& space, Style style) {
-  std::vector<Cells> rows;
-  for (const auto& [resource, title] : kResourceTitles) {
-    const std::string budget = AmountInWords(space.effective_budget.value_or(Limits()), resource);
-    if (budget.empty()) continue;
-    rows.push_back({{"RESOURCE", title},
-                    {"ASSIGNED", AmountInWords(space.assigned.value_or(Limits()), resource)},
-                    {"BUDGET", budget}});
-  }
-  return Section("Budget for its children", rows, style);
-}
-
 std::string StatusInWords(const ArtifactView& artifact) {
   switch (artifact.state) {
     case ArtifactState::kCreated: return "Ready";
@@ -275,7 +198,7 @@ std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
 Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string& answer,
                                         Style style) {
   const auto instances = TRY(ParseAnswer<std::vector<InstanceView>>(answer));
-  return TableOf(instances, style, [](const InstanceView& instance) -> Cells {
+  const auto describe = [](const InstanceView& instance) -> Cells {
     return {{"UUID", instance.uuid},
             {"NAME", instance.name},
             {"STATE", StatusInWords(instance)},
@@ -283,8 +206,12 @@ Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string
             {"CPUS", instance.cpus},
             {"MEMORY", MemoryInWords(instance.memory_mb)},
             {"NODE", instance.node},
+            {"AGE", instance.created_at, Format::kAge},
+            {"STOPS IN", instance.stop_at ? TimeLeftInWords(*instance.stop_at) : ""},
+            {"TAGS", TagsOf(instance.metadata)},
             {"ADDRESSES", instance.interfaces, Format::kAddresses}};
-  });
+  };
+  return TableOf(instances, style, describe, {"STOPS IN", "TAGS"});
 }
 
 Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& answer, Style style) {
@@ -413,34 +340,6 @@ Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& an
             {"TYPE", address.type},
             {"USER", fmt::to_string(fmt::join(user, " "))},
             {"COMMENT", is_only_uuid ? "" : address.comment}};
-  });
-}
-
-Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string& answer,
-                                        Style style) {
-  auto space = TRY(ParseAnswer<NamespaceView>(answer));
-  for (std::string& key : space.keys) key = KeyInWords(key, space.lesser_keys[key]);
-  const Cells cells = {{"Name", space.name},
-                       {"State", space.state == "deleted" ? "Deleted" : ""},
-                       {"Managed by", space.parent},
-                       {"Keys", space.keys.empty() ? "none" : WithCommas(space.keys)},
-                       {"Trusts", space.trust.full},
-                       {"May reach outside", ReachInWords(space.reach)},
-                       {"Public ports", space.public_ports},
-                       {"Metadata", space.metadata}};
-  return RenderFilled(cells, style) + QuotaSection(space, style) + BudgetSection(space, style);
-}
-
-Result<std::string> KeysOnTerminal(ApiClient& /*client*/, const std::string& answer, Style style) {
-  const auto keys = TRY(ParseAnswer<std::vector<KeyView>>(answer));
-  return TableOf(keys, style, [](const KeyView& key) -> Cells {
-    const GrantorView by = key.set_by.value_or(GrantorView{"unknown"});
-    return {{"NAME", key.name},
-            {"RIGHTS", key.read_only ? "read-only" : "full"},
-            {"EXPIRES", key.expires_at, Format::kTime},
-            {"SET", key.set_at, Format::kTime},
-            {"SET BY", by.key ? by.name_space + "/" + *by.key : by.name_space},
-            {"LAST USED", key.last_used_at, Format::kTime}};
   });
 }
 

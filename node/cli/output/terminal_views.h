@@ -27,6 +27,7 @@ Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answ
 
 Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
+Result<std::string> NamespacesOnTerminal(ApiClient& client, const std::string& answer, Style style);
 Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 Result<std::string> KeysOnTerminal(ApiClient& client, const std::string& answer, Style style);

@@ -9,7 +9,6 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/boot_verdict.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
 #include "node/cli/ssh/program.h"
@@ -19,10 +18,13 @@
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/ports.h"
+#include "node/cli/verbs/power.h"
 #include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/remove_key.h"
 #include "node/cli/verbs/restore.h"
 #include "node/cli/verbs/streams.h"
+#include "node/cli/verbs/tag_selection.h"
+#include "node/cli/verbs/tags.h"
 #include "node/types/console_signs.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -98,9 +100,8 @@ Result<void> CheckIsFiltered(ApiClient& /*client*/, const Arguments& given,
                              const std::string& answer) {
   if (!Has(given, "name") && !Has(given, "tag")) return {};
   for (const InstanceView& instance : TRY(ParseAnswer<std::vector<InstanceView>>(answer))) {
-    const json tags = instance.metadata.value("tags", json());
     if ((Has(given, "name") && instance.name != Trimmed(Text(given, "name"))) ||
-        (Has(given, "tag") && std::count(tags.begin(), tags.end(), Text(given, "tag")) == 0))
+        (Has(given, "tag") && !HasTag(instance.metadata, Text(given, "tag"))))
       return Fail(Code::kConflict,
                   "the node runs an older release that ignores --name and --tag; upgrade it");
   }
@@ -137,11 +138,6 @@ Verb UsageVerb() {
                   {ChildrenFlag()});
 }
 
-Verb Power(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
-           std::string_view example) {
-  return MakeVerb(name, endpoint, help, example, Nothing(), {kInstance});
-}
-
 Verb AddInterfaceVerb() {
   Verb verb = MakeVerb("add-interface", endpoints::kAddInterface,
                        "Add an interface to an instance, even while it is running.",
@@ -156,55 +152,6 @@ Verb AddInterfaceVerb() {
                        {kInstance}, &InterfaceRequest);
   for (const Parameter& parameter : InterfaceParameters()) verb.parameters.push_back(parameter);
   return verb;
-}
-
-/// A guest needs time to shut down, or ignores the request.
-Result<void> WaitUntilOff(ApiClient& client, const Arguments& given,
-                          const std::string& /*answer*/) {
-  InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
-  Progress progress("the node keeps asking the guest to shut down");
-  const auto is_off = [&](Elapsed waited) -> Result<bool> {
-    if (instance.power_state == PowerState::kOff || client.patience().count() == 0) return true;
-    if (waited >= client.patience()) {
-      return Fail(Code::kNotReady,
-                  "{} is still {} after {} s; to force it off: sf instance poweroff {}",
-                  instance.name, ToString(instance.power_state), client.patience().count(),
-                  Text(given, "instance"));
-    }
-    progress.Show(instance.name, "stopping");
-    return false;
-  };
-  return Watch(client, endpoints::kGetInstance, {Text(given, "instance")}, instance, is_off);
-}
-
-Verb StopVerb() {
-  Verb verb = Power("stop", endpoints::kShutDownInstance,
-                    "Ask the operating system to shut down, and wait until the instance is off.",
-                    "stop web1");
-  verb.follow = &WaitUntilOff;
-  return verb;
-}
-
-std::vector<Verb> PowerVerbs() {
-  Verb reboot = Power("reboot", endpoints::kRebootInstance,
-                      "Reboot an instance, or reset it with --hard.", "reboot web1 --hard");
-  reboot.adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
-    if (Has(given, "hard")) verb.calls = {Call{endpoints::kResetInstance}};
-    return {};
-  };
-  reboot.parameters.push_back(
-      {"--hard", "reset immediately, without a clean shutdown", {}, Type::kSwitch});
-  reboot.parameters.push_back(
-      {"--soft", "ask the operating system to reboot (default)", {}, Type::kSwitch});
-  return {
-      reboot,
-      StopVerb(),
-      Power("poweron", endpoints::kPowerOnInstance, "Power on an instance.", "poweron web1"),
-      Power("poweroff", endpoints::kPowerOffInstance,
-            "Power off an instance immediately, without a clean shutdown.", "poweroff web1"),
-      Power("pause", endpoints::kPauseInstance, "Pause an instance by stopping its virtual CPUs.",
-            "pause web1"),
-      Power("unpause", endpoints::kUnpauseInstance, "Resume a paused instance.", "unpause web1")};
 }
 
 /// The instance's first NIC that has, or does not have, a floating address.
@@ -288,11 +235,34 @@ Result<void> AwaitCreationAndWarn(ApiClient& client, std::string& answer) {
   return {};
 }
 
+Result<json> RequestWithTags(const Arguments& given) {
+  json body = TRY(InstanceRequest(given));
+  const TagChange change{.add = TRY(NewTagsIn(given, "tag"))};
+  json& metadata = body["metadata"];
+  if (change.add.empty()) return body;
+  if (metadata.contains(kTagsKey))
+    return Fail(Code::kInvalid, "specify tags either with --tag or with --metadata, not both");
+  metadata[kTagsKey] = change.AppliedTo({});
+  return body;
+}
+
+Verb DeleteVerb() {
+  Verb verb =
+      WithTagSelection(MakeVerb("delete", endpoints::kDeleteInstance,
+                                "Delete an instance with its disks, and wait until it is gone.",
+                                "delete web1", Nothing(), {kInstance, NamespaceFlag()}));
+  verb.parameters.push_back(
+      {"-y,--yes", "with --tag: do not ask for confirmation", {}, Type::kSwitch});
+  return Waiting(&AwaitDeletion, std::move(verb));
+}
+
 Verb CreateVerb() {
   Verb verb = MakeVerb(
       "create", endpoints::kCreateInstance, "Create an instance, and wait until it is running.",
       "create web1 debian:13 --memory 2G -n front@10.0.0.20",
-      OnTerminal(&NewInstanceOnTerminal, InstanceRecord()), InstanceParameters(), &InstanceRequest);
+      OnTerminal(&NewInstanceOnTerminal, InstanceRecord()), InstanceParameters(), &RequestWithTags);
+  verb.parameters.push_back(
+      {"--tag TAG", "a tag by which other commands can select it", {}, Type::kMany});
   verb.parameters.push_back({"--password", "generate a console password, and print it once",
                              &NewInstanceRequest::password, Type::kSwitch});
   verb.parameters.push_back(YesFlag());
@@ -369,10 +339,7 @@ Noun InstanceNoun() {
                    "await", endpoints::kGetInstance,
                    "Wait until an instance is running. Fails as soon as it enters the error state.",
                    "--async block await web1", InstanceRecord(), {kInstance})),
-       Waiting(&AwaitDeletion,
-               MakeVerb("delete", endpoints::kDeleteInstance,
-                        "Delete an instance with its disks, and wait until it is gone.",
-                        "delete web1", Nothing(), {kInstance, NamespaceFlag()})),
+       DeleteVerb(),
        MakeVerb("delete-after", endpoints::kSetDeleteAfter,
                 "Schedule the deletion of an instance, or cancel it.", "delete-after web1 2h",
                 InstanceRecord(), {kInstance, {"time", "90m, 8h, 2d, or never"}},
@@ -393,6 +360,7 @@ Noun InstanceNoun() {
                        R"(set-metadata web1 tags '["web"]')"),
        DeleteMetadataVerb("instance", endpoints::kInstanceMetadata, "delete-metadata web1 tags")}};
   for (const Verb& verb : PowerVerbs()) noun.verbs.push_back(verb);
+  for (const Verb& verb : TagVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : FloatVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : PortVerbs()) noun.verbs.push_back(verb);
   noun.verbs.push_back(SshCommand());

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/line_end.h"
+#include "node/base/text.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/progress.h"
@@ -36,7 +37,8 @@ View NamespaceRecord() {
                             {"Metadata", &NamespaceView::metadata},
                             {"Parent", &NamespaceView::parent},
                             {"Budget", &NamespaceView::effective_budget},
-                            {"Assigned", &NamespaceView::assigned}}));
+                            {"Assigned", &NamespaceView::assigned},
+                            {"Stop after (s)", &NamespaceView::stop_after, Format::kOptional}}));
 }
 
 Result<Outcome> ShowNamespace(ApiClient& client, const Arguments& given, Style style) {
@@ -86,6 +88,33 @@ Verb NamespaceReachVerb() {
                   "Restrict outbound traffic from all networks of a namespace; for administrators.",
                   "reach team1 debian.org,pypi.org", NamespaceRecord(),
                   {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
+}
+
+Result<json> StopAfterOf(const Arguments& given) {
+  const std::string& time = Text(given, "time");
+  if (Lowered(Trimmed(time)) == "never") return ToApi(StopAfterRequest());
+  const std::int64_t seconds = TRY(Seconds("time", time));
+  if (seconds < StopAfterRequest::kShortestS || seconds > StopAfterRequest::kLongestS)
+    return Fail(Code::kInvalid, "time must be between a minute and a year, or never");
+  return ToApi(StopAfterRequest{seconds});
+}
+
+Verb StopAfterVerb() {
+  return MakeVerb("stop-after", endpoints::kSetNamespaceStopAfter,
+                  "Stop instances this long after each start, and free the CPUs and memory of "
+                  "stopped ones; for administrators. Children inherit it.",
+                  "stop-after net101 3h", NamespaceRecord(),
+                  {kNamespace, {"time", "90m, 8h, 2d, or never"}}, &StopAfterOf);
+}
+
+Verb ListNamespacesVerb() {
+  return MakeVerb("list", endpoints::kListNamespaces,
+                  "List namespaces; on a terminal, with their usage.", "list",
+                  OnTerminal(&NamespacesOnTerminal,
+                             Table({{"NAME", &NamespaceView::name},
+                                    {"STATE", &NamespaceView::state},
+                                    {"KEYS", &NamespaceView::keys},
+                                    {"TRUSTS", {&NamespaceView::trust, &TrustView::full}}})));
 }
 
 Verb PublicPortsVerb() {
@@ -226,19 +255,24 @@ Noun NamespaceNoun() {
       "namespace",
       "Tenants, with their keys, quotas and trust",
       &ListNames<endpoints::kListNamespaces, &NamespaceView::name>,
-      {MakeVerb("list", endpoints::kListNamespaces, "List namespaces.", "list",
-                Table({{"NAME", &NamespaceView::name},
-                       {"STATE", &NamespaceView::state},
-                       {"KEYS", &NamespaceView::keys},
-                       {"TRUSTS", {&NamespaceView::trust, &TrustView::full}}})),
+      {ListNamespacesVerb(),
        ShowNamespaceVerb(),
        MakeVerb("create", endpoints::kCreateNamespace,
                 "Create a namespace; for administrators and parents.", "create team1",
                 NamespaceRecord(),
                 {{"namespace", "its name", &NamespaceCreate::name_space},
                  {"--parent NAMESPACE", kParentHelp, &NamespaceCreate::parent}}),
-       DeleteNamespaceVerb(), CleanVerb(), ListKeysVerb(), AddKeyVerb(), UpdateKeyVerb(),
-       DeleteKeyVerb(), LimitVerb(), DelegateVerb(), NamespaceReachVerb(), PublicPortsVerb(),
+       DeleteNamespaceVerb(),
+       CleanVerb(),
+       ListKeysVerb(),
+       AddKeyVerb(),
+       UpdateKeyVerb(),
+       DeleteKeyVerb(),
+       LimitVerb(),
+       DelegateVerb(),
+       NamespaceReachVerb(),
+       StopAfterVerb(),
+       PublicPortsVerb(),
        InviteVerb(),
        MakeVerb(
            "add-trust", endpoints::kAddTrust,

@@ -12,6 +12,7 @@
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/snapshot_waits.h"
+#include "node/cli/verbs/tags.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
@@ -156,8 +157,15 @@ Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& i
 }
 
 Result<Outcome> StartFrom(ApiClient& client, const endpoints::Operation& endpoint,
-                          const NamedSnapshotView& snapshot, const json& body, Style style) {
+                          const NamedSnapshotView& snapshot, const json& body, Style style,
+                          const Tags& tags = {}) {
   const std::string first = TRY(client.CallForText(endpoint, {snapshot.artifact_uuid}, body));
+  if (!tags.empty()) {
+    const auto made = TRY(ParseAnswer<InstanceView>(first));
+    const auto tagged = client.Call(endpoints::kChangeTags, {made.uuid}, {.add = tags});
+    if (!tagged)
+      Warn(fmt::format("{} did not get the tags: {}", made.name, tagged.error().message));
+  }
   std::string answer = first;
   TRY(AwaitInstanceFrom(client, snapshot, answer));
   View view = InstanceVerb("restore").view;
@@ -203,6 +211,7 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
   Verb flags = InstanceVerb("create");
   flags.body = &InstanceChange;
   json body = TRY(BodyOf(flags, given));
+  const Tags tags = TRY(NewTagsIn(given, "tag"));
   TRY(AddDiskSize(given, body));
   body.erase("namespace");  // The snapshot is looked up there.
   if (!Has(given, "password")) body.erase("password");
@@ -212,7 +221,7 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
       TRY(ChooseSnapshot(client, source.substr(0, slash), source.substr(slash + 1)));
   TRY(ConfirmTwin(client, given));
   if (!body.contains("ssh_key")) AddOwnKey(body);
-  return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style);
+  return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style, tags);
 }
 
 // If a node lacks the endpoint, sf fails. It never falls back to an ordinary instance.
@@ -228,7 +237,7 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
   const std::set<std::string> allowed = {
       "name",        "snapshot",     "cpus",        "memory", "disk-size",  "placement",
       "floated",     "network",      "networkspec", "sshkey", "sshkeydata", "password",
-      "no-password", "delete-after", "namespace",   "yes",    "no-yes"};
+      "no-password", "delete-after", "namespace",   "yes",    "no-yes",     "tag"};
   for (const auto& [flag, values] : given) {
     if (!allowed.contains(flag))
       return Fail(Code::kInvalid,

@@ -11,7 +11,7 @@ import unittest
 
 from support import disk_images, farm
 from support.cluster import SF, SYSTEM_KEY, cluster
-from support.sf_program import REFUSED, SfCommands
+from support.sf_program import NOT_FOUND, REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
 RELEASED = pathlib.Path(os.environ.get("SF_RELEASED", "")) / "usr/bin"
@@ -181,3 +181,44 @@ class ReleasedRestrictions(SfCommands, ThreeNodes):
         self.restart_as(self.node, RELEASED / "sf-node")
         self.assertEqual([80], [one["port"] for one in self.client.call("GET", "/instances/box/ports")],
                          "after a downgrade, a restricted port is closed")
+
+
+@unittest.skipUnless("SF_RELEASED" in os.environ, "a slow variant: tests/run --only upgrade")
+class ReleasedStopTimes(SfCommands, ThreeNodes):
+    prefix, port = "stoptimes", 18430
+    hosts = ("h1", "h2")
+    options = ReleasedPrograms.options
+    restart_as = ReleasedRestrictions.restart_as
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = RELEASED / "sf-node"
+        return node
+
+    def test_stop_after_waits_for_all_nodes_and_tags_select_through_an_older_one(self):
+        self.node, other = self.nodes
+        if " 0.5." not in self.node.tool("--version").stdout:
+            self.skipTest("new work is tested beside 0.5 only")
+        self.client = self.node.client()
+        for name in ("tagged", "plain"):
+            self.sf("instance", "create", name, "1", "128", "--disk", "1", *["--tag", "x"] * (name == "tagged"))
+        self.sf("instance", "rebuild", "plain", "--yes")
+        self.restart_as(other, "node/sf-node")
+
+        for tag in ("", "y"):
+            self.fails(NOT_FOUND, "instance", "delete", "--yes", "--tag", tag)
+        self.warns("Selected tagged\n", "instance", "poweroff", "--tag", "x")
+        self.assertIn("older release", self.fails(REFUSED, "instance", "tag", "plain", "x"))
+        for node in self.nodes:
+            self.assertIn("older release", self.fails(REFUSED, "namespace", "stop-after", "system", "1h",
+                                                      SHAKENFIST_API_URL=node.url))
+
+        self.restart_as(self.node, "node/sf-node")
+        tagged, plain = map(self.client.show, ("tagged", "plain"))
+        self.assertEqual((True, None), (tagged["created_at"] > 0, tagged["created_by"]))
+        self.assertIsNone(plain["created_at"], "the older rebuild has lost it")
+        self.sf("namespace", "stop-after", "system", "1h")
+        self.assertEqual(1, self.client.call("GET", "/auth/namespaces/system")["used"]["cpus"])
+        subprocess.run([RELEASED / "sf", "instance", "start", "tagged"], env=self.environment(), check=True, timeout=120)
+        self.assertIn("stop_at", self.client.show("tagged"))

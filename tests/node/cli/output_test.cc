@@ -24,6 +24,16 @@ const json kObjects = {
      {"interfaces", {{{"ipv4", "10.0.0.2"}, {"floating", "192.0.2.3"}}, {{"ipv4", nullptr}}}}},
     {{"name", "größer, \"so\""}, {"interfaces", json::array()}}};
 
+TEST_CASE("DurationInWords: it has at most two units, and is rounded to the smaller one") {
+  CHECK(DurationInWords(-5) == "0 s");
+  CHECK(DurationInWords(59) == "59 s");
+  CHECK(DurationInWords(89) == "1 min");
+  CHECK(DurationInWords(9000) == "2 h 30 min");
+  CHECK(DurationInWords(10799) == "3 h");
+  CHECK(DurationInWords(86399) == "1 d");
+  CHECK(DurationInWords(97300) == "1 d 3 h");
+}
+
 TEST_CASE("Output: tables are aligned by characters, and have no trailing blanks") {
   CHECK(Render(kTable, Style::kPretty, kObjects.dump()) ==
         "NAME          CPUS  SEEN                 ADDRESSES\n"

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/tag_selection.h"
+
+#include <fmt/ranges.h>
+
+#include <cstdio>
+
+#include "node/base/text.h"
+#include "node/cli/output/terminal.h"
+#include "node/types/endpoints/instances.h"
+
+namespace sf::cli {
+namespace {
+
+/// An older node ignores a filter that it does not know, so sf applies the tag itself.
+Result<std::vector<InstanceView>> ListTagged(ApiClient& client, const std::string& tag,
+                                             bool with_children) {
+  const std::string own = client.name_space();
+  auto query = In<InstanceQuery>(own);
+  query.children = with_children;
+  auto instances = TRY(client.Call(endpoints::kListInstances, {}, query));
+  std::erase_if(instances, [&](const InstanceView& one) {
+    const bool is_in_scope =
+        one.name_space == own || (with_children && one.name_space.starts_with(own + "."));
+    return tag.empty() || !is_in_scope || !HasTag(one.metadata, tag) || IsEnding(one.state);
+  });
+  return instances;
+}
+
+/// Returns why `verb` leaves the instance out, or an empty text.
+std::string_view ReasonToSkip(const Verb& verb, const InstanceView& instance) {
+  if (instance.group_uuid) return "it is a member of a group";
+  const bool needs_guest = verb.name == "stop" || verb.name == "reboot";
+  return needs_guest && instance.power_state == PowerState::kOff ? "it is off" : "";
+}
+
+Result<void> ConfirmDeletion(const Arguments& given, const std::string& names) {
+  if (Has(given, "yes")) return {};
+  if (MayAsk(given)) return Confirm(fmt::format("This deletes {}, with all disks.", names));
+  return Fail(Code::kInvalid, "this would delete {}; confirm with --yes", names);
+}
+
+}  // namespace
+
+Verb WithTagSelection(Verb verb) {
+  verb.parameters.push_back(
+      {"--tag TAG",
+       "instead of names: all instances of the namespace with this tag, except group "
+       "members"});
+  verb.parameters.push_back(
+      {"--children", "with --tag: include the children of the namespace", {}, Type::kSwitch});
+  return verb;
+}
+
+Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
+                                        const Arguments& given) {
+  if (Has(given, "instance"))
+    return Fail(Code::kInvalid, "specify either instances or --tag, not both");
+  const std::string tag(Trimmed(Text(given, "tag")));
+  const bool with_children = Has(given, "children");
+  const auto tagged = TRY(ListTagged(client, tag, with_children));
+  if (tagged.empty()) {
+    return Fail(Code::kNotFound, "no instance in namespace {}{} has the tag '{}'",
+                client.name_space(), with_children ? " or its children" : "", tag);
+  }
+  std::vector<Target> targets;
+  std::vector<std::string> labels;
+  for (const InstanceView& instance : tagged) {
+    const std::string label = instance.name_space == client.name_space()
+                                  ? instance.name
+                                  : instance.name_space + "/" + instance.name;
+    if (const std::string_view reason = ReasonToSkip(verb, instance); !reason.empty()) {
+      fmt::print(stderr, "Skipping {}: {}\n", Printable(label), reason);
+      continue;
+    }
+    targets.push_back({instance.uuid, label});
+    labels.push_back(label);
+  }
+  if (targets.empty()) return targets;
+  const std::string names = fmt::to_string(fmt::join(labels, ", "));
+  if (verb.name == "delete") TRY(ConfirmDeletion(given, names));
+  if (verb.name != "delete" || !MayAsk(given))
+    fmt::print(stderr, "Selected {}\n", Printable(names));
+  client.ActIn("");  // A UUID needs no namespace, and may be that of a child's instance.
+  return targets;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/tags.h"
+
+#include <string>
+
+#include "node/base/text.h"
+#include "node/types/endpoints/instances.h"
+
+namespace sf::cli {
+namespace {
+
+/// A tag that a script has read from a file may end in a carriage return.
+Tags TagsIn(const Arguments& given, std::string_view key) {
+  Tags tags;
+  for (const std::string& word : All(given, key)) tags.emplace_back(Trimmed(word));
+  return tags;
+}
+
+Result<nlohmann::json> AdditionOf(const Arguments& given) {
+  return ToApi(TagChange{.add = TRY(NewTagsIn(given, "tags"))});
+}
+
+Result<nlohmann::json> RemovalOf(const Arguments& given) {
+  return ToApi(TagChange{.remove = TagsIn(given, "tags")});
+}
+
+}  // namespace
+
+Result<Tags> NewTagsIn(const Arguments& given, std::string_view key) {
+  Tags tags = TagsIn(given, key);
+  for (const std::string& tag : tags) TRY(CheckNewTag(tag));
+  return tags;
+}
+
+std::vector<Verb> TagVerbs() {
+  const std::vector<Parameter> parameters = {{"instance", "its name or UUID"},
+                                             {"tags", "one or more tags", {}, Type::kMany}};
+  return {
+      MakeVerb("tag", endpoints::kChangeTags, "Add tags to an instance, and print all its tags.",
+               "tag web1 staging", Lines(), parameters, &AdditionOf),
+      MakeVerb("untag", endpoints::kChangeTags,
+               "Remove tags from an instance, and print the remaining ones.", "untag web1 staging",
+               Lines(), parameters, &RemovalOf)};
+}
+
+}  // namespace sf::cli
