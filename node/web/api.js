@@ -23,6 +23,11 @@ export class ApiError extends Error {
   }
 }
 
+let clockOffset = 0; // milliseconds by which the node's clock is ahead
+
+/** Returns the seconds since the epoch by the node's clock, because that of a classroom's PC may be wrong. */
+export const nodeTime = () => (Date.now() + clockOffset) / 1000;
+
 let lostSession = () => {};
 let noted = () => {};
 
@@ -150,6 +155,8 @@ async function send(method, path, body, token, signal) {
   } catch {
     throw new ApiError(0, NO_RESPONSE);
   }
+  // The header has whole seconds, rounded down.
+  clockOffset = Date.parse(answer.headers.get("Date")) + 1000 - Date.now() || 0;
   if (answer.ok || answer.status === NOT_MODIFIED) return answer;
   const said = await answer.json().catch(() => ({}));
   const text = typeof said.error === "string" ? said.error : JSON.stringify(said.error ?? said);

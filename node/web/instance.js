@@ -13,12 +13,13 @@ import { fullName } from "./list.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
 import { portLink, publishedPortsOf } from "./ports.js";
-import { menuItems, powerButton, streamLink } from "./power.js";
+import { menuItems, powerButton, stopNotice, streamLink } from "./power.js";
 import { followRebuild } from "./rebuild.js";
 import { resizeSteps } from "./resize.js";
 import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
+import { tagsOf } from "./tags.js";
 import { usageOf } from "./usage.js";
 
 const NOTICES_PERIOD = 10000;
@@ -87,6 +88,7 @@ export function showInstance(place, tools, ref, part) {
     offer(streamLink("Console", "console", instance, { class: instance.status === "running" ? "button main" : "button" }),
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
     morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message),
+      stopNotice(instance, tools, { class: "notice" }),
       instance.status === "deleted" &&
         h("p", { class: "notice" }, "This instance was deleted. If it has a snapshot, restore it from ",
           link("Snapshots", "snapshots"), "."));
@@ -106,6 +108,7 @@ function details(instance, ports) {
     ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
     ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
+    ["Tags", tagsOf(instance).join(", ")], ["Created", time(instance.created_at)], ["Created by", instance.created_by],
     ["Will be deleted", time(instance.delete_at)], ["Undo until", time(instance.undo_until)],
     ["Namespace", session.managesOthers ? link(instance.namespace, "namespaces", instance.namespace) : null],
     ["Node", session.isAdmin && instance.node ? link(instance.node, "cluster", instance.node) : instance.node],

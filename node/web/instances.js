@@ -6,8 +6,10 @@ import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { badge, h, link, memory, plural } from "./dom.js";
 import { firstStep, fullName, makeList, namespaceColumn } from "./list.js";
+import { countdown, elapsed } from "./live_time.js";
 import { actionsForSeveral, menuItems, streamLink } from "./power.js";
 import { session } from "./session.js";
+import { tagBadges } from "./tags.js";
 import { usageColumns, watchAllUsage } from "./usage.js";
 
 export function showInstances(place, tools) {
@@ -27,22 +29,26 @@ export const sizeOf = ({ cpus, memory: mib }) => h("span", { class: "figure" }, 
 
 export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4, nic.ipv6]).filter(Boolean);
 
+const ageOf = ({ created_at: since, created_by: creator }) =>
+  since && h("span", { class: "figure" }, elapsed(since, creator && `Created by ${creator}`));
+
 /** Returns the function that gives the list its instances. */
 export function listInstances(place, tools, empty, { isOfOneNamespace = false } = {}) {
   const columns = [
-    ["Name", (one) => link(one.name, "instances", one.uuid), (one) => one.name],
-    ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message)],
-      (one) => one.status],
+    ["Name", (one) => [link(one.name, "instances", one.uuid), " ", tagBadges(one)], (one) => one.name],
+    ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message),
+      one.stop_at && h("span", { class: "line none" }, "stops ", countdown(one.stop_at))], (one) => one.status],
     ...isOfOneNamespace ? [] : namespaceColumn(),
     ["Addresses", (one) => addressesOf(one).map((address) => h("span", { class: "line figure" }, address)),
       (one) => addressesOf(one).join(" ")],
     ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec), { isMinor: true }],
     ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`, { isMinor: true }],
+    ["Age", ageOf, (one) => one.created_at && Math.round(one.created_at), { isMeasured: true }],
     ...usageColumns(),
     ...session.isAdmin ? [["Node", (one) => one.node, (one) => one.node]] : [],
   ];
   const show = makeList(place, {
-    noun: "instance", live: !isOfOneNamespace && tools.live, columns, empty, key: (one) => one.uuid, name: fullName,
+    noun: "instance", live: !isOfOneNamespace && tools.live, columns, empty, key: (one) => one.uuid, name: fullName, hasTags: true,
     actions: (one) => [streamLink("Console", "console", one), menuItems(one, tools, true)], several: actionsForSeveral(tools),
   });
   let [instances, usage] = [null, new Map()];

@@ -34,6 +34,12 @@ export function limitsOf(space) {
   return meters.length > 0 && h("div", { class: "shares" }, meters);
 }
 
+/** Returns the use of the main resources that have no limit, and so no meter. */
+export function unlimitedUseOf({ limits, used }) {
+  const names = ["cpus", "memory", "disk"].filter((name) => used && !(name in limits));
+  return names.length > 0 && h("span", { class: "line" }, names.map((name) => LIMITED[name].say(used[name])).join(", "));
+}
+
 /** Returns a card with the budget, if `space` has one. */
 export const budgetOf = (space, control) => space.effective_budget && h("section", { class: "card", key: "budget" },
   h("h2", null, "Budget of the class"), control, limitsOf(asQuota(space)),

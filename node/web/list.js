@@ -5,6 +5,7 @@ import { makeClassFilter } from "./classes.js";
 import { action, menu } from "./controls.js";
 import { button, h, loading, morph, plural, unseen } from "./dom.js";
 import { session } from "./session.js";
+import { makeTagFilter, tagsOf } from "./tags.js";
 
 const PAGE = 100; // A page has this many rows.
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
@@ -18,19 +19,21 @@ const order = new Intl.Collator(undefined, { numeric: true }).compare;
  * A fourth entry { isMeasured: true } keeps a column out of that search, and sorts its highest figure first.
  * With { isMinor: true }, a narrow table leaves the column out.
  * `key` and `name` are those of an item. `empty` is shown if there is none. `actions` returns the menu of an item.
- * `several` are [text, function of the chosen items]. With `live`, it has the filter for classes, which goes by `namespaceOf` an item.
+ * `several` are [text, function of the chosen items, optionally whether it is offered for an item].
+ * With `live`, it has the filter for classes, which goes by `namespaceOf` an item. With `hasTags`, it has that for tags.
  */
 export function makeList(place, options) {
   const { noun, columns, key, name, empty, actions = () => [], several = [], live } = options;
   const { namespaceOf = (item) => ({ name: item.namespace }) } = options;
   const classes = live ? makeClassFilter(live, () => all && draw()) : null;
+  const tags = options.hasTags ? makeTagFilter(draw) : null;
   const count = h("span", { class: "none", role: "status" });
   const mayChoose = several.length > 0 && session.mayChange;
   // Many buttons have a line of their own from the start, so that the first tick does not move the rows.
   const bar = h("div", { class: mayChoose && several.length > MAX_BESIDE_FILTER ? "actions chosen wide" : "actions chosen" });
   const rows = h("div", null, loading());
   const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
-  const top = h("div", { class: "tools", hidden: true }, classes?.select, filter, count, bar);
+  const top = h("div", { class: "tools", hidden: true }, classes?.select, tags?.select, filter, count, bar);
   let chosen = new Set();
   let all = null;
   let sorting = { column: columns[0], sign: 1 };
@@ -38,6 +41,7 @@ export function makeList(place, options) {
   morph(place, top, rows);
   return (items, selection) => {
     all = items;
+    tags?.offer(items);
     if (selection) [chosen, filter.value] = [new Set(selection), ""];
     draw();
   };
@@ -45,9 +49,11 @@ export function makeList(place, options) {
   function matching() {
     const words = filter.value.toLowerCase().split(/\s+/);
     const searched = columns.filter(([, , , kind]) => !kind?.isMeasured);
-    const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
+    const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item)), ...tags ? tagsOf(item) : []]
+      .join(" ").toLowerCase();
     const [, , value] = sorting.column;
-    const matches = (item) => (classes?.includes(namespaceOf(item)) ?? true) && words.every((word) => hasWord(textOf(item), word));
+    const matches = (item) => (classes?.includes(namespaceOf(item)) ?? true) && (tags?.includes(item) ?? true) &&
+      words.every((word) => hasWord(textOf(item), word));
     return all.filter(matches).sort((one, other) =>
       sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
   }
@@ -62,7 +68,8 @@ export function makeList(place, options) {
     morph(count, items.length < all.length && `${items.length} of `, plural(all.length, noun));
     const picked = items.filter((item) => chosen.has(key(item)));
     morph(bar, picked.length > 0 && [h("strong", null, `${picked.length} selected`),
-      several.map(([text, run]) => action(text, () => run(picked), { class: "quiet" }))]);
+      several.filter(([, , isOffered = () => true]) => picked.some(isOffered))
+        .map(([text, run]) => action(text, () => run(picked), { class: "quiet" }))]);
     if (items.length === 0) return morph(rows, all.length === 0 ? empty : h("p", { class: "none" }, "Nothing matches the filter."));
     return morph(rows, h("table", { class: "list" }, h("caption", null, `The ${noun}s`),
       h("thead", null, h("tr", null, mayChoose && h("td", { class: "choice" }, box("Select all", items)),

@@ -6,7 +6,8 @@ import { chooseClass } from "./classes.js";
 import { menu } from "./controls.js";
 import { button, facts, h, link, morph } from "./dom.js";
 import { listInstances } from "./instances.js";
-import { budgetOf, limitsOf } from "./limits.js";
+import { budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
+import { timeSpan } from "./live_time.js";
 import { keysOf } from "./namespace_keys.js";
 import { namespaceActions } from "./namespaces.js";
 import { session } from "./session.js";
@@ -55,5 +56,7 @@ const managerOf = ({ parent }) => parent && parent !== session.namespace && h("p
 
 const quotaOf = (space) => h("section", { class: "card" }, h("h2", null, "Quota"),
   limitsOf(space) || h("p", { class: "none" }, "No limits are set."),
-  facts([["May reach outside", space.reach && (space.reach.join(", ") || "nothing")], ["Public ports", space.public_ports],
+  facts([["In use without a limit", unlimitedUseOf(space) || null],
+    ["Instances stop after", space.stop_after && timeSpan(space.stop_after)],
+    ["May reach outside", space.reach && (space.reach.join(", ") || "nothing")], ["Public ports", space.public_ports],
     ["Trusts", space.trust.full.filter((other) => other !== "system").join(", ")]]));

@@ -9,11 +9,11 @@ import { createForEach } from "./create_each.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, link, morph, plural } from "./dom.js";
 import { askNewLinks, invitePeople } from "./invite.js";
-import { askBudget, askLimits, budgetOf, limitsOf } from "./limits.js";
+import { askBudget, askLimits, budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
 import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { session } from "./session.js";
 
-const PERIOD = 5000; // Each namespace with a quota takes a call.
+const PERIOD = 5000; // Each namespace takes a call.
 const ATTEMPTS = 60;
 
 /** The namespace whose class is shown, and gets the invited people. */
@@ -34,9 +34,10 @@ export function showNamespaces(place, tools) {
     columns: [
       ["Name", (one) => [link(one.name, "namespaces", one.name), one.budget && [" ", h("span", { class: "badge role" }, "Has a budget")]],
         (one) => one.name],
+      ...session.isAdmin ? [["Parent", (one) => one.parent, (one) => one.parent]] : [],
       ["Instances", (one) => one.instances, (one) => one.instances],
       ["Keys", (one) => one.keys.length, (one) => one.keys.length],
-      ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
+      ["Usage", (one) => [limitsOf(one), unlimitedUseOf(one), !limitsOf(one) && h("span", { class: "none" }, "no quota")]],
     ],
     several: actionsForSeveral(tools),
   });
@@ -61,7 +62,7 @@ async function look() {
   const [spaces, instances] = await Promise.all([get("/auth/namespaces"), getAll("/instances")]);
   const withUse = (space) => get(path("auth", "namespaces", space.name)).catch(() => space);
   return Promise.all(spaces.map(async (space) => ({
-    ...space.budget || Object.keys(space.limits).length > 0 ? await withUse(space) : space,
+    ...await withUse(space),
     instances: instances.filter((one) => one.namespace === space.name).length,
   })));
 }

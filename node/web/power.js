@@ -9,6 +9,7 @@ import { ask, confirm, withProgress } from "./dialog.js";
 import { field, h, link } from "./dom.js";
 import { askUpload } from "./hand_out.js";
 import { fullName, nameList, named } from "./list.js";
+import { countdown } from "./live_time.js";
 import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
@@ -26,6 +27,7 @@ export const INSTANCE_STATES = { look: () => getAll("/instances"), isOf: ({ uuid
 // `loss` asks first. A `question` makes its own calls, and returns the results of forEach(). `states` are for showResults().
 const ACTIONS = {
   start: { text: "Start", verb: "poweron", done: "Starting", fits: (one) => isBuilt(one) && !isOn(one) },
+  keep: { text: "Keep running", verb: "poweron", done: "Postponed the stop of", fits: (one) => one.status === "running" && one.stop_at },
   stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running" },
   resume: { text: "Resume", verb: "unpause", done: "Resumed", fits: (one) => one.status === "paused" },
   reboot: { text: "Reboot", verb: "rebootsoft", done: "Rebooting", fits: (one) => one.status === "running" },
@@ -81,7 +83,7 @@ export const powerButton = (instance, tools, isMain = instance.status !== "runni
 /** Returns the items of the menu of `instance`. In a list, they include its power button. */
 export function menuItems(instance, tools, inList = false) {
   return [
-    ...buttonsFor([...inList ? ["start", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
+    ...buttonsFor([...inList ? ["start", "keep", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
     hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools)),
     session.mayChange && isBuilt(instance) && link("Snapshots", "instances", instance.uuid, "snapshots"),
     session.mayChange && isBuilt(instance) && isReplaceable(instance) && link("Resize", "instances", instance.uuid, "resize"),
@@ -91,8 +93,13 @@ export function menuItems(instance, tools, inList = false) {
 }
 
 /** Returns the actions for several rows of a list. */
-export const actionsForSeveral = (tools) => ["start", "stop", "off", "snapshot", "upload", "rebuild", "remove"].map((name) =>
-  [ACTIONS[name].text, (instances) => perform(ACTIONS[name], instances, tools)]);
+export const actionsForSeveral = (tools) => ["start", "keep", "stop", "off", "snapshot", "upload", "rebuild", "remove"].map((name) =>
+  [ACTIONS[name].text, (instances) => perform(ACTIONS[name], instances, tools), name === "keep" ? ACTIONS.keep.fits : undefined]);
+
+/** Returns the time until the instance is stopped, with the button that postpones that. */
+export const stopNotice = (instance, tools, props) => instance.stop_at && h("p", { key: "stop", ...props },
+  h("span", null, "This instance stops ", countdown(instance.stop_at), ". Its disks are kept."), " ",
+  buttonsFor(["keep"], instance, tools, { class: "quiet" }));
 
 /** Returns a link to the `part` "console" or "screen", if the instance is on and the key may use it. */
 export function streamLink(text, part, instance, props) {

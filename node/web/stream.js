@@ -10,6 +10,7 @@ import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { makeKeys } from "./keys.js";
 import { fullName } from "./list.js";
 import { askNewPassword } from "./password.js";
+import { stopNotice } from "./power.js";
 import { loadScreen } from "./screen.js";
 import { recall, remember, session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
@@ -17,8 +18,9 @@ import { loadTerminal } from "./terminal.js";
 const LOADERS = { console: loadTerminal, screen: loadScreen };
 const REGULAR_END = 1000; // a code of WebSocket
 const BROKEN = 1006; // another one: the node has said nothing
-const RETRY_PAUSE = 2000; // milliseconds, like the next three
+const RETRY_PAUSE = 2000; // milliseconds, like the next four
 const BOOT_PERIOD = 3000;
+const STOP_TIME_PERIOD = 15000;
 const LONGEST_OUTAGE = 300000;
 const STEADY = 10000; // A connection that ends sooner is part of the same outage.
 // Browsers do not show the node's reason if it refuses a WebSocket.
@@ -37,19 +39,21 @@ function showHelp(place, instance, kind) {
 }
 
 /** The view of `kind`: "console" or "screen". */
-export function showStream(place, { live, rename }, ref, kind) {
+export function showStream(place, tools, ref, kind) {
+  const { live, rename } = tools;
   const state = h("div", { class: "connection", role: "status" });
   const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Press Ctrl+Alt+Home to leave it.` });
   const input = [button("Paste", paste), kind === "screen" ? button("Ctrl-Alt-Del", () => use("pressCtrlAltDel")) : button("Fit", fit)];
   const keys = makeKeys((code) => use("press", code), () => use("focus"));
   let connection = {}; // the present one: its stream, and its view, which is a terminal or a screen
   const help = h("p", { class: "help" });
+  const stopTime = h("div");
   let latest = null; // the instance
 
   morph(place, state, h("p", { class: "actions", role: "group", "aria-label": "Actions" },
     button("Reconnect", () => connect()), input, document.fullscreenEnabled && button("Full screen", toggleFullScreen),
     button("Close", () => { location.hash = `#${path("instances", ref)}`; })),
-  h("div", { class: "above" }, help, kind === "console" && keys.row), surface);
+  h("div", { class: "above" }, stopTime, help, kind === "console" && keys.row), surface);
   surface.addEventListener("keydown", leave, true);
   live.atEnd(() => {
     replace({});
@@ -58,6 +62,12 @@ export function showStream(place, { live, rename }, ref, kind) {
   rename(kind);
   connect();
   live.watch(followBoot, showLogin, undefined, BOOT_PERIOD);
+  live.watch(() => get(path("instances", ref)).catch(() => null), showStopTime, undefined, STOP_TIME_PERIOD);
+
+  /** After a click on its button, the keyboard belongs to the guest again. */
+  function showStopTime(instance) {
+    if (instance) morph(stopTime, stopNotice(instance, tools, { class: "help", onclick: () => use("focus") }));
+  }
 
   function showLogin(instance) {
     latest = instance ?? latest;
