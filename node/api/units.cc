@@ -20,7 +20,8 @@ std::optional<std::int64_t> InUnitOf(std::string_view parent, std::string_view f
       (parent == "disk" && field == "size"))
     return ToSize(text, kGigabyte);
   if (field == "delete_after" && text == "never") return 0;
-  if (field == "delete_after" || field == "expires_in") return ToSeconds(text);
+  if (field == "delete_after" || field == "expires_in" || field == "stop_after")
+    return ToSeconds(text);
   return std::nullopt;
 }
 

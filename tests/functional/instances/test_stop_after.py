@@ -40,7 +40,7 @@ class SmallCluster(SfCommands, ThreeNodes):
                                         {"confirm": True, "namespace": name, "children": True})["instances"]:
             self.admin.wait(instance, "deleted")
 
-    def set_stop_after(self, seconds: int | None) -> dict:
+    def set_stop_after(self, seconds: int | str | None) -> dict:
         return self.admin.call("PUT", f"{SPACES}/{self.client.namespace}/stop-after", {"stop_after": seconds})
 
     def limit(self, **limits: int | None) -> None:
@@ -121,7 +121,7 @@ class StopAfter(SmallCluster):
         self.assertEqual(2, self.client.call("GET", f"{SPACES}/{name}")["assigned"]["cpus"], "a budget counts quotas")
 
         first = ann.show(on)["stop_at"]
-        self.set_stop_after(3 * HOUR)
+        self.set_stop_after("3h")
         self.assertEqual(first, ann.show(on)["stop_at"], "a repeated setting postpones nothing")
         began = time.time()
         self.warns(f"{ann.namespace}/on will be stopped in 3 h, at ", "instance", "start", "on", client=ann)
