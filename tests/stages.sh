@@ -210,7 +210,7 @@ stage_host() {
 }
 
 # The scripts behind the README's two commands.
-stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py tests/bench/suites_test.py; }
+stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins,upgrade_advice}.py tests/bench/suites_test.py; }
 
 package_modules=(versions install run cluster database power_cut report revival)
 stage_package() {
@@ -227,7 +227,7 @@ stage_upgrade() {
   local release
   for release in ${SF_RELEASES:-ebc1711 11c2b25 5172b2d 11500d1 6629ef9 57e6b11d}; do
     SF_RELEASE=$release package_tests upgrade
-    [ "$release" != ebc1711 ] || { package_script line; continue; }
+    [ "$release" != ebc1711 ] || { package_tests stopped_upgrade; package_script line; continue; }
     export SF_RELEASED=$root/build/released
     rm -rf "$SF_RELEASED" && dpkg-deb -x "$(tests/package/of "$release")" "$SF_RELEASED"
     functional_tests --row=test_released_programs

@@ -39,6 +39,7 @@ FOLLOWED = {
     "Replicas": "tests/package/test_database.py",
     "Only the command line": "tests/package/installation",
     "Upgrading by hand": "tests/functional/releases/test_upgrade.py",
+    "Upgrading with all daemons stopped": "tests/package/test_stopped_upgrade.py",
 }
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
