@@ -34,6 +34,7 @@ ELSEWHERE = {
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
     "test_newcomers": ("instance create --yes",),
     "test_rebuild": ("instance rebuild --yes",),
+    "test_tags": ("instance delete --yes",),
     "test_retiring": ("node delete --yes",),
     "test_invited": ("namespace invite --link",),
     "test_agent": ("instance upload --mode",),

@@ -83,6 +83,8 @@ class TakingTurns(InBrowser, NodeTest):
 
         make_overdue(self.node, *labs)
         wait_for(lambda: all(student.show("lab")["power_state"] == "off" for student in morning), 60, "they stop")
+        browser.wait("!document.querySelector('[data-until]')")
+        browser.click("Close")
         self.change_user(afternoon)
         self.act_on_lesson("Start")
         browser.wait_texts(".results .badge", ["Running"] * 2)
