@@ -254,7 +254,7 @@ bool IsOutdated(const WantedNetwork& network, const Flow& flow) {
     return flow.inward && std::ranges::none_of(network.published, leads);
   }
   return std::ranges::none_of(network.floating, [&](const FloatingAddress& pair) {
-    return pair.outside == outside && pair.inside == inside;
+    return pair.outside == outside && pair.inside == inside && !BypassesSources(pair, flow);
   });
 }
 

@@ -151,10 +151,16 @@ void ListFields(DnsRecord& record, auto field) {
   field("address", record.address, kRequired);
 }
 
+void ListFields(SourceList& list, auto field) {
+  field("ipv4", list.ipv4);
+  field("ipv6", list.ipv6);
+}
+
 void ListFields(FloatingAddress& pair, auto field) {
   field("outside", pair.outside, kRequired);
   field("inside", pair.inside, kRequired);
   field("open_ports", pair.open_ports);
+  field("from", pair.from);
 }
 
 void ListFields(PublishedPort& port, auto field) {

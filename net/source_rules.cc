@@ -91,10 +91,21 @@ void AddFloatingAddresses(const WaysIn& ways, Lists& lists, Limits& limits) {
     const std::size_t list = lists.NumberOf(*pair.from);
     const std::string inside = ToString(pair.inside);
     limits.addresses.push_back({{"outside", ToString(pair.outside)}, {"list", list}});
-    if (pair.open_ports.empty()) limits.open_guests.push_back({{"inside", inside}, {"list", list}});
+    if (pair.open_ports.empty()) {
+      json guest = {{"inside", inside}, {"outside", ToString(pair.outside)}, {"list", list}};
+      SetList(guest, "blocks", Texts(pair.from->ipv4));
+      limits.open_guests.push_back(std::move(guest));
+    }
     for (const std::uint16_t port : std::set(pair.open_ports.begin(), pair.open_ports.end()))
       limits.services.push_back({{"inside", inside}, {"port", port}, {"list", list}});
   }
+}
+
+bool IsOpenAtFloatingAddress(const WaysIn& ways, const PublishedPort& port) {
+  return std::ranges::any_of(ways.floating, [&port](const FloatingAddress& pair) {
+    return pair.inside == port.inside &&
+           (pair.open_ports.empty() || std::ranges::count(pair.open_ports, port.to) > 0);
+  });
 }
 
 // A group has its port once for each member. If several ports lead to one service, ports.nft
@@ -103,7 +114,8 @@ void AddPublishedPorts(const WaysIn& ways, Lists& lists, Limits& limits) {
   std::set<std::uint16_t> ports;
   std::set<std::pair<IpAddress, std::uint16_t>> services;
   for (const PublishedPort& port : ways.published) {
-    const bool resumes = !ways.Floats(port.inside) && services.emplace(port.inside, port.to).second;
+    const bool resumes =
+        !IsOpenAtFloatingAddress(ways, port) && services.emplace(port.inside, port.to).second;
     if (!port.from) continue;
     const std::size_t list = lists.NumberOf(*port.from);
     if (ports.insert(port.port).second)
@@ -124,6 +136,11 @@ std::vector<std::string> WaysIn::PortAddresses() const {
 
 bool WaysIn::Floats(IpAddress guest) const {
   return std::ranges::count(floating, guest, &FloatingAddress::inside) > 0;
+}
+
+bool BypassesSources(const FloatingAddress& pair, const Flow& flow) {
+  return pair.from && pair.open_ports.empty() && flow.is_udp && !flow.inward &&
+         flow.seen_from.port == flow.from.port && !Admits(pair.from->ipv4, flow.to.address);
 }
 
 Result<std::string> SourceRules(const WantedNetwork& network, const WaysIn& ways,

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "net/netlink_flows.h"
 #include "net/services_spec.h"
 #include "node/base/result.h"
 #include "templates/render.h"
@@ -28,6 +29,10 @@ struct WaysIn {
   /// Whether the flows of this guest leave by a floating address, and not by the gateway's.
   bool Floats(IpAddress guest) const;
 };
+
+/// Whether `flow`, which uses this floating address, keeps a port of the guest open to a client
+/// that is not among its sources. See the chain "change_port" of sources.nft.
+bool BypassesSources(const FloatingAddress& pair, const Flow& flow);
 
 /// Renders sources.nft for the gateway of `network`. It is empty if all `ways` are open to all.
 Result<std::string> SourceRules(const WantedNetwork& network, const WaysIn& ways,

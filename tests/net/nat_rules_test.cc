@@ -47,5 +47,23 @@ TEST_CASE("IsOutdated: a flow that the current rules would translate differently
   CHECK(outward(At("10.1.0.11", 4000), At("192.168.20.77", 4000)));
 }
 
+TEST_CASE("IsOutdated: datagrams that keep a port open to a removed source") {
+  WantedNetwork network;
+  network.floating = {{.outside = At("192.168.20.77").address,
+                       .inside = At("10.1.0.10").address,
+                       .from = SourceList{{Netblock::Parse("203.0.113.0/24").value()}}}};
+  Flow flow{.from = At("10.1.0.10", 4000),
+            .to = At("198.51.100.7", 53),
+            .seen_from = At("192.168.20.77", 4000),
+            .led_to = At("198.51.100.7", 53),
+            .is_udp = true};
+  REQUIRE(IsOutdated(network, flow));
+  SECTION("the peer is a source") { flow.to = flow.led_to = At("203.0.113.7", 53); }
+  SECTION("they leave from another port") { flow.seen_from.port = 40000; }
+  SECTION("it is the guest's own connection") { flow.is_udp = false; }
+  SECTION("other ports are open") { network.floating[0].open_ports = {22}; }
+  CHECK_FALSE(IsOutdated(network, flow));
+}
+
 }  // namespace
 }  // namespace sf::net

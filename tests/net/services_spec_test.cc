@@ -16,6 +16,7 @@ using sf::IpAddress;
 IpAddress Ip(const char* text) { return IpAddress::Parse(text).value(); }
 
 WantedNetwork Full() {
+  const SourceList office{{sf::Netblock::Parse("203.0.113.0/24").value()}};
   return {.uuid = sf::NetworkId("00000000-0000-4000-8000-000000000005"),
           .vni = 5,
           .netblock = sf::Netblock::Parse("10.1.0.0/24").value(),
@@ -30,7 +31,7 @@ WantedNetwork Full() {
           .domain = "example.com",
           .floating_gateway = Ip("192.168.20.5"),
           .floating = {{Ip("192.168.20.6"), Ip("10.1.0.10")},
-                       {Ip("192.168.20.9"), Ip("10.1.0.11"), {22, 443}}},
+                       {Ip("192.168.20.9"), Ip("10.1.0.11"), {22, 443}, office}},
           .routed = {Ip("192.168.20.7"), Ip("192.168.20.8")},
           .published = {{443, Ip("10.1.0.10"), 8443}},
           .publish_address = Ip("192.0.2.50")};

@@ -42,10 +42,9 @@ def frame(destination: str, source: str, rest: str) -> tuple[str, ...]:
     return (f"frame,{destination}{source}{rest}".replace(":", ""),)
 
 
-class AcrossTwoNodes(DualStack):
+class PacketTest(DualStack):
     """Guests whose names end in 2 are on the last node, and all others on the first."""
 
-    prefix, port = "isolation", 21710
     hosts: tuple[str, ...] = ("h1", "h2")
 
     @classmethod
@@ -287,6 +286,10 @@ class AcrossTwoNodes(DualStack):
         if not holder.running():
             holder.start()
 
+
+class AcrossTwoNodes(PacketTest):
+    prefix, port = "isolation", 21710
+
     def test_each_packet_arrives_or_is_stopped(self) -> None:
         self.build()
         with self.subTest("at first"):
@@ -359,7 +362,8 @@ class OnOneNode(AcrossTwoNodes):
     def test_a_node_without_its_database_still_isolates(self) -> None:
         node, = self.nodes
         self.add_guests(self.network("jobs", isolated=True), "job")
-        wait_for(lambda: self.nics["job"]["uuid"] in (node.storage / "picture.json").read_text(), 60, "it is saved")
+        cache = node.storage / "picture.json"
+        wait_for(lambda: cache.exists() and self.nics["job"]["uuid"] in cache.read_text(), 60, "it is saved")
         self.bed.hosts("cut", node.host, "infra", "--port", "3306")
         self.addCleanup(wait_for, lambda: self.client.request("POST", "/instances/job/poweroff").status == 200, 60,
                         "the database is back")
@@ -370,3 +374,43 @@ class OnOneNode(AcrossTwoNodes):
         self.bed.run(node.host, "nft", f"delete {table}")
         wait_for(lambda: "_to_guest" in self.bed.run(node.host, "sh", "-c", f"nft list {table}; true"), 30,
                  "the filter is loaded again", node.tail)
+
+
+@slow
+class WithoutMasquerading(PacketTest):
+    """The floating addresses are on the LAN of the hosts, so the outside sees them as the source of a guest."""
+
+    prefix, port = "isolation2", 21730
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.options = {"FLOATING_NETWORK": f"{cluster().bed.settings['BED_INFRA'].rpartition('.')[0]}.192/28"}
+        super().setUpClass()
+
+    def test_datagrams_of_the_guest_do_not_let_a_removed_client_back_in(self) -> None:
+        """The guests send first in each round, so a new gateway takes each flow for one of theirs."""
+        self.add_guests(self.network("front"), "whole", "partly")
+        whole, partly = self.float("whole", "--from", f"{OFFICE},{STRANGER}"), self.float("partly", "--ports", "22")
+        self.sf("instance", "publish", "partly", str(PUBLISHED), "--from", OFFICE)
+
+        def flows(client: str, arrives: bool) -> list[Row]:
+            ports = (5000, 51820)
+            return [Row("whole", "UDP", "outside", ARRIVES, tuple(f"udp,,{client},7,{port}" for port in ports)),
+                    Row("whole", f"ESP to {client}", "outside", arrives, (f"esp,,{client},0",)),
+                    *(Row("outside", sent, "whole", arrives, (sent,))
+                      for sent in (*(f"udp,{client},{whole},{port},7" for port in ports), f"esp,{client},{whole},0"))]
+
+        self.check([*flows(OFFICE, ARRIVES), *flows(STRANGER, ARRIVES)], is_settled=False)
+        self.float("whole", "--from", f"{OFFICE},{MIRROR}")
+        rows = [*flows(OFFICE, ARRIVES), *flows(MIRROR, ARRIVES), *flows(STRANGER, IS_STOPPED),
+                Row("outside", "a new source", "whole", ARRIVES, to(whole, source=MIRROR)),
+                *(Row("partly", f"from its port to {client}", "outside", arrives, (f"udp,,{client},7,{PUBLISHED}",))
+                  for client, arrives in ((OFFICE, ARRIVES), (STRANGER, IS_STOPPED))),
+                Row("partly", "from another port", "outside", ARRIVES, to(STRANGER)),
+                Row("outside", "its open port", "partly", ARRIVES, to(partly, 22, STRANGER))]
+        with self.subTest("at the same gateway"):
+            self.check(rows, is_settled=False)
+        self.replace_gateways()
+        with self.subTest("at a new gateway"):
+            self.check(rows)
+        self.assertEqual([whole], self.call(self.places["whole"], self.infra, kind="udp"), "it gets answers")

@@ -11,8 +11,8 @@ from support.cluster import Bed, wait_for
 
 Place = tuple[str, ...]
 
-# This program sends packets, each given as TAG,udp|tcp,SOURCE,DESTINATION,PORT or as TAG,frame,HEX. For TCP, the tag
-# is in a SYN.
+# This program sends packets, each given as TAG,udp|tcp|esp,SOURCE,DESTINATION,PORT or as TAG,frame,HEX. For TCP, the
+# tag is in a SYN. For UDP, a source port may follow.
 SEND = """
 import contextlib, random, socket, struct, sys
 def syn(link, there, port, data):
@@ -28,13 +28,14 @@ for tag, kind, *how in (word.split(",") for word in sys.argv[1:]):
         frames = frames or socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
         frames.sendto(bytes.fromhex(how[0]) + data, ("eth0", 0))
         continue
-    source, destination, port = how
+    source, destination, port, own_port = [*how, "0"][:4]
     family = socket.AF_INET6 if ":" in destination else socket.AF_INET
-    with socket.socket(family, *((socket.SOCK_DGRAM,) if kind == "udp" else (socket.SOCK_RAW, 6))) as link:
+    protocol = {"tcp": 6, "udp": 17, "esp": 50}[kind]
+    with socket.socket(family, socket.SOCK_DGRAM if kind == "udp" else socket.SOCK_RAW, protocol) as link:
         link.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
-        link.bind((source, 0))
+        link.bind((source, int(own_port)))
         link.connect(socket.getaddrinfo(destination, port if kind == "udp" else 0)[0][4])
-        link.send(data if kind == "udp" else syn(link, destination, int(port), data))
+        link.send(syn(link, destination, int(port), data) if kind == "tcp" else data)
 """
 # This program prints the tags of the frames that arrive on a link, whatever their destination is.
 CAPTURE = """
