@@ -304,6 +304,17 @@ class AcrossTwoNodes(PacketTest):
             self.assertIn(SERVER, self.bed.run(*self.places["job"], "sh", "-c",
                                                "busybox nslookup -type=aaaa six.example 10.0.0.1; true"))
 
+    @slow
+    def test_the_port_that_a_guest_calls_decides_whether_a_neighbour_is_a_resolver(self) -> None:
+        jobs = self.network("jobs", isolated=True)
+        gateway = jobs["floating_gateway"]
+        self.add_guests(jobs, "job", "near")
+        self.sf("network", "reach", "jobs", gateway)
+        for port in ("53:5353", "5353:53"):
+            self.sf("instance", "publish", "near", port)
+        self.check([Row("job", "to 53", "near", IS_STOPPED, to(gateway, 53)),
+                    Row("job", "to 5353", "near", ARRIVES, to(gateway, 5353))], is_settled=False)
+
     def test_a_tenant_narrows_the_internet_but_opens_no_floating_address(self) -> None:
         self.add_guests(self.network("narrow"), "tenant")
         self.add_guests(self.network("other"), "other2")
