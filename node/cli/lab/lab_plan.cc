@@ -172,6 +172,57 @@ Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) 
                   step.owner.is_null() ? "" : ": it " + DescribeOwner(step.owner)));
 }
 
+/// Returns the ports that the object of `step` has before the run.
+std::vector<PublishedPort> PresentPortsOf(const LabStep& step, const LabObjects& present) {
+  const auto group = std::ranges::find(present.groups, step.step.uuid, &GroupView::uuid);
+  if (group != present.groups.end()) return group->published;
+  std::vector<PublishedPort> ports;
+  const auto instance = std::ranges::find(present.instances, step.step.uuid, &InstanceView::uuid);
+  if (instance == present.instances.end()) return ports;
+  for (const InterfaceView& nic : instance->interfaces)
+    ports.insert(ports.end(), nic.published.begin(), nic.published.end());
+  return ports;
+}
+
+std::vector<PortCreate> WantedPortsOf(const LabStep& step) {
+  if (step.deletes()) return {};
+  return ReadAnswer<std::vector<PortCreate>>(step.step.request.value("ports", json::array()))
+      .value_or(std::vector<PortCreate>());
+}
+
+/// Returns kInvalid if one of the `steps` takes `port` from `giver`, and omits its sources.
+Result<void> CheckTakerNamesSources(const Document& file, const LabObjects& present,
+                                    const std::vector<LabStep>& steps, const LabStep& giver,
+                                    const PublishedPort& port) {
+  for (const LabStep& step : steps) {
+    const std::vector<PortCreate> wanted = WantedPortsOf(step);
+    const auto taken = std::ranges::find(wanted, port.port, &PortCreate::port);
+    if (taken == wanted.end() || !taken->from.is_null() ||
+        std::ranges::count(PresentPortsOf(step, present), port.port, &PublishedPort::port) > 0)
+      continue;
+    return file.Mistake(
+        step.at / "ports" / static_cast<std::size_t>(taken - wanted.begin()),
+        fmt::format("port {0} moves here from {1}, where only {2} may connect; write {{port: {0}, "
+                    "from: [{2}]}} to keep that limit, or from: all to lift it",
+                    port.port, giver.object(), SourcesInWords(port.from)));
+  }
+  return {};
+}
+
+// The run cannot pass the sources on by itself: if it were interrupted after the port was closed,
+// the next run would find none, and open the port to all.
+Result<void> CheckNoMoveLiftsSources(const Document& file, const LabObjects& present,
+                                     const std::vector<LabStep>& steps) {
+  for (const LabStep& giver : steps) {
+    for (const PublishedPort& port : PresentPortsOf(giver, present)) {
+      if (!port.from.empty() &&
+          std::ranges::count(WantedPortsOf(giver), port.port, &PortCreate::port) == 0)
+        TRY(CheckTakerNamesSources(file, present, steps, giver, port));
+    }
+  }
+  return {};
+}
+
 /// Returns the place in the file of `field`, which is a field of the request of `step`, such as
 /// "disk[0].bus".
 Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
@@ -218,6 +269,7 @@ Result<Plan> PlanLab(const Document& file, const LabObjects& present,
     plan.loses_disks = plan.loses_disks || step.change.loses_disks;
     plan.steps.push_back(step);
   }
+  TRY(CheckNoMoveLiftsSources(file, present, plan.steps));
   return plan;
 }
 

@@ -56,7 +56,7 @@ struct Plan {
 };
 
 /// `tried` has the node's answers. Returns kInvalid if the file would change an object that is not
-/// its own, or delete or replace a network that is still in use.
+/// its own, delete or replace a network that is still in use, or move a port without its sources.
 Result<Plan> PlanLab(const Document& file, const LabObjects& present,
                      const std::vector<LabStep>& tried);
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import yaml
 
-from support.sf_program import REFUSED, SfTest
+from support.sf_program import REFUSED, USAGE, SfTest
 
 OFFICE, HOME = "203.0.113.0/24", "198.51.100.7/32"
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
@@ -123,3 +123,18 @@ class Restrictions(SfTest):
         self.assertEqual((True, {443: None, "floating": None}, None), state())
         self.assertIn("replace network front: isolated\n", self.apply(lab({**moved, "isolated": False}, {}, {})))
         self.assertIsNone(state()[0])
+
+    def test_a_port_that_moves_in_a_file_must_name_its_sources(self) -> None:
+        def lab(kind: str, name: str, **port: Any) -> str:
+            machine = {**BLANK, "networks": ["front"]}
+            owner = machine if kind == "instances" else {"keep": 0, "instance": machine}
+            return json.dumps({"name": "lab", "networks": [{"name": "front"}],
+                               kind: [{**owner, "name": name, "ports": [{"port": 443, **port}]}]})
+
+        self.apply(lab("instances", "old", **{"from": OFFICE}))
+        for giver, kind, name in (("instance old", "groups", "web"), ("group web", "instances", "box")):
+            self.assertIn(f"port 443 moves here from {giver}, where only {OFFICE} may connect",
+                          self.fails(USAGE, "apply", "-", "--yes", stdin=lab(kind, name)))
+            self.apply(lab(kind, name, **{"from": OFFICE}))
+        self.assertEqual({443: [OFFICE]}, self.sources())
+        self.apply(lab("groups", "web", **{"from": "all"}))
