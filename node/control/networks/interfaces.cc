@@ -98,7 +98,7 @@ Result<Interface> PublishInstancePort(Context& context, const Instance& instance
 
 Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
                                        const InstancePortCreate& request) {
-  TRY(ToPortSpec(request, ""));  // A malformed request is refused before any lookup.
+  const PortSpec port = TRY(ToPortSpec(request, ""));
   const auto has_port = [&request](const Interface& interface) {
     return std::ranges::count(interface.published, request.port, &PublishedPort::port) > 0;
   };
@@ -106,7 +106,7 @@ Result<Interface> RestrictInstancePort(Context& context, const Instance& instanc
   const Interface interface = present != instance.interfaces.end() && !request.network
                                   ? *present
                                   : TRY(InterfaceForPort(context, instance, request.network));
-  return PublishAt(context, interface.uuid, TRY(ToChangeOfPort(request, interface.published)));
+  return PublishAt(context, interface.uuid, KeepOmitted(port, request, interface.published));
 }
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,

@@ -72,14 +72,18 @@ Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
   return {};
 }
 
-Result<PortSpec> ToChangeOfPort(const PortCreate& request,
-                                const std::vector<PublishedPort>& present) {
-  PortSpec port = TRY(ToPortSpec(request, ""));
+PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
+                     const std::vector<PublishedPort>& present) {
   const auto old = std::ranges::find(present, port.port, &PublishedPort::port);
   if (old == present.end()) return port;
   port.to = request.to.value_or(old->to);
   port.is_public = port.is_public || old->is_public;
   return port;
+}
+
+Result<PortSpec> ToChangeOfPort(const PortCreate& request,
+                                const std::vector<PublishedPort>& present) {
+  return KeepOmitted(TRY(ToPortSpec(request, "")), request, present);
 }
 
 void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,

@@ -16,7 +16,10 @@ Result<PortSpec> ToPortSpec(const PortCreate& request, const std::string& where)
 Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
                          std::vector<PortSpec>& ports);
 
-/// If the port is among `present`, it keeps the fields that the request omits.
+/// If `port` is among `present`, it keeps the fields that its `request` omits.
+PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
+                     const std::vector<PublishedPort>& present);
+/// Parses the request, and then does the same.
 Result<PortSpec> ToChangeOfPort(const PortCreate& request,
                                 const std::vector<PublishedPort>& present);
 
