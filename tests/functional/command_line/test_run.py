@@ -137,9 +137,10 @@ class FromGroup(RunTest):
         self.assertEqual(7, status, shown[-2000:])
 
     def test_the_agent_adds_a_key_and_the_recipe_runs(self):
-        self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", "network", "create", "ci").split()[0][5:])
+        network, _, job = manual.commands("CI jobs")
+        self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", *network[1:]).split()[0][5:])
         (self.here / "ci.sh").write_text("mkdir -p build; echo passed >build/report")
-        self.assertEqual((0, b""), self.job(*manual.commands("CI jobs")[2][2:])[:2])
+        self.assertEqual((0, b""), self.job(*job[2:])[:2])
         self.assertEqual("passed\n", (self.here / "build/report").read_text())
 
     @slow

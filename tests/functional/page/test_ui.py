@@ -313,6 +313,46 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("Cancelled the deletion of network front")
         self.assertEqual("created", self.client.call("GET", f"/networks/{network}")["state"])
 
+    @slow
+    def test_an_isolated_network_and_the_sources_of_a_group(self):
+        browser = self.browser
+        self.addCleanup(self.client.call, "DELETE", "/objects", {"confirm": True})
+        self.be_user()
+        browser.click("Networks")
+        browser.click("Create network")
+        browser.fill("name", "jobs")
+        browser.fill("reach", "Internet")
+        browser.click("", "[name=isolated]")
+        browser.click("Create", "dialog button")
+        browser.click("jobs")
+        browser.wait_text("guests cannot reach each other")
+        browser.pick("Change reach")
+        browser.fill("reach", "internet, 10.0.5.7")
+        browser.click("Change", "dialog button")
+        browser.wait_text("10.0.5.7/32, internet")
+
+        self.client.call("POST", "/groups", {"name": "web", "keep": 0, "instance": {
+            "cpus": 1, "memory": 64, "disk": [{"size": 1}], "network": [{"network_uuid": "jobs"}]}})
+        self.view("groups", "web")
+        browser.pick("Publish a port")
+        for name, value in (("port", "443"), ("to", "8443"), ("from", "203.0.113.1/24")):
+            browser.fill(name, value)
+        browser.click("Publish", "dialog button")
+        browser.wait_text("did you mean 203.0.113.0/24")
+        browser.fill("from", "203.0.113.0/24")
+        browser.click("Publish", "dialog button")
+        browser.wait_text("to 8443 only from 203.0.113.0/24")
+        browser.click("Sources of port 443")
+        browser.fill("from", "0.0.0.0/0")
+        browser.click("Save")
+        browser.wait_text("overlaps the floating network")
+        browser.wait_text("to 8443 only from 0.0.0.0/0")
+        browser.click("Sources of port 443")
+        browser.fill("from", "all")
+        browser.click("Save")
+        browser.wait("!document.body.innerText.includes('only from')")
+        self.assertEqual([{"port": 443, "to": 8443}], self.client.call("GET", "/groups/web")["published"])
+
     def test_an_unfinished_upload_is_listed_and_deleted(self):
         browser = self.browser
         upload = self.client.call("POST", "/upload")["uuid"]
