@@ -210,6 +210,8 @@ class Machine(RuleBasedStateMachine):
     def check_refusal(self, before, answer, line, body):
         allowed = allowed_refusals((before, self.world), self.owner, line, body)
         promise(answer.status in allowed, "a refusal has a cause that the manual names", answer, allowed)
+        if line.endswith("/poweron") and answer.status == 507:
+            COUNTS["starts without capacity"] += 1
 
     def refresh(self):
         """A node shows the changes of other nodes after a moment, and at once after any change of its own."""

@@ -100,8 +100,9 @@ def exceeds_limit(call):
 
 def lacks_room(call):
     nodes = [node for node in call.world["nodes"].values() if not node["drained"]]
-    if call.instance:  # The successor of a running guest may have to stay on its node.
-        nodes = [node for node in nodes if node["name"] == call.instance["node"]]
+    # The successor of a running guest may have to stay on its node.
+    if only := call.instance["node"] if call.instance else call.request.get("placed_on"):
+        nodes = [node for node in nodes if node["name"] == only]
     return "cpus" in call.request and all(
         use_of(call.world, node=node["name"])["cpus"] + call.request["cpus"] > node["limit"]["cpus"] for node in nodes)
 
@@ -236,6 +237,8 @@ CAUSES = (
     ("others have the CPUs or the memory that it gave back", (507,), start_lacks_capacity),
     ("its node is drained", (409, 507), lambda call: call.request and call.instance
      and call.world["nodes"][call.instance["node"]]["drained"]),
+    ("the node that it names is drained", (409,), lambda call: call.request.get("placed_on")
+     and call.world["nodes"][call.request["placed_on"]]["drained"]),
     ("an image is unknown", (404,), image_is_unknown),
     ("an image is bad", (400,), lambda call: any(base.endswith(("/missing", "/hostile")) for base in call.bases())),
     ("an image is larger than its disk", (400,), image_is_too_large),

@@ -6,7 +6,7 @@ from unittest.mock import ANY
 from hypothesis import strategies as st
 
 from model.group_steps import PORTS, GroupSteps, appearing
-from model.machine import NotPossible, step
+from model.machine import COUNTS, Machine, NotPossible, step
 from model.promises import promise
 from model.requests import FIELDS, changed, one_of
 from model.world import is_stored, serves
@@ -124,7 +124,7 @@ class AllSteps(GroupSteps):
             promise(("stop_at" in one) == bool(seconds and "group_uuid" not in one),
                     "each running instance has a stop time, except for members", one)
 
-    @step(by_timer=one_of(False, False, True))
+    @step(by_timer=one_of(False, True, False))
     def take_turns(self, by_timer):
         """Another instance takes the place of a stopped one, which is then started. Chance alone seldom does that."""
         first = self.pick("instances", lambda one: serves(one) and "group_uuid" not in one)
@@ -134,10 +134,11 @@ class AllSteps(GroupSteps):
             make_overdue(self.nodes[0], first["uuid"])
             self.wait_until_none(lambda: [*filter(serves, [self.world["instances"][first["uuid"]]])],
                                  "an instance stops at its stop time")
+            COUNTS["stopped by the timer"] += 1
         else:
             self.call(f"POST /instances/{first['uuid']}/poweroff")
         self.look(appearing(self.call("POST /instances", name="turn", cpus=1 + self.position, memory=64,
-                                      disk=[{"size": 1}])))
+                                      disk=[{"size": 1}], placed_on=first["node"])))
         self.call(f"POST /instances/{first['uuid']}/poweron")
 
     @step("POST /instances/{ref}/tags", add=one_of([], ["a"], ["a", "b"]), remove=one_of([], ["a"]))
@@ -409,3 +410,11 @@ class AllSteps(GroupSteps):
         path = f"/auth/namespaces/{self.owner}/trust"
         self.call(f"POST {path}" if trusts else f"DELETE {path}/team", external_namespace="team")
         return {("auth/namespaces", self.owner): {"trust": {"full": ["system"] + ["team"] * trusts}}}
+
+
+class StopSteps(Machine):
+    """Only the steps that release and claim CPUs and memory. Among all steps, they seldom meet."""
+
+    create_instance, limit, drain = GroupSteps.create_instance, GroupSteps.limit, GroupSteps.drain
+    switch, rebuild, stop_after, take_turns = AllSteps.switch, AllSteps.rebuild, AllSteps.stop_after, AllSteps.take_turns
+    set_stop_after = AllSteps.set_stop_after

@@ -17,7 +17,7 @@ from support.cluster import LONG, cluster, wait_for
 from model import machine
 from model.group_steps import GroupSteps
 from model.requests import FILES
-from model.steps import WITHOUT_STEP, AllSteps
+from model.steps import WITHOUT_STEP, AllSteps, StopSteps
 from support.pci import MadeUpPci
 from support.stop_times import QuickNode
 from support.three_nodes import ThreeNodes
@@ -51,7 +51,7 @@ class Model(ThreeNodes):
         machine.Machine.nodes, machine.Machine.images = cls.nodes, urls[0].rpartition("/")[0]
 
     def run_seed(self, seed):
-        steps, length = (GroupSteps, 40) if seed % 3 == 0 else (AllSteps, 100)
+        steps, length = (GroupSteps, 40) if seed % 3 == 0 else (StopSteps, 40) if seed % 6 == 2 else (AllSteps, 100)
         settings = hypothesis.settings(
             max_examples=14, stateful_step_count=length, deadline=None, database=None, phases=PHASES,
             report_multiple_bugs=False, suppress_health_check=list(hypothesis.HealthCheck),
@@ -82,7 +82,7 @@ class Model(ThreeNodes):
         elif STEPS:
             seeds = itertools.takewhile(lambda _: machine.COUNTS.total() < STEPS, random.sample(range(10**9), STEPS))
         else:
-            seeds = (1, 3)
+            seeds = (1, 2, 3)
         for seed in seeds:
             self.run_seed(seed)
             print(f"\nseed {seed}: {dict(machine.COUNTS)}", end=" ", flush=True)
