@@ -2,6 +2,7 @@
 #include "node/control/instances/instance_restore.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -37,6 +38,26 @@ Result<RebuiltInstance> ReturnTo(Context& context, const Request& request, const
   return rebuilt;
 }
 
+/// Gives the `former` interfaces the lists of the `present` ones, so that no removed source
+/// returns.
+void UseSourcesOf(const std::vector<InterfaceSpec>& present, std::vector<InterfaceSpec>& former) {
+  for (std::size_t i = 0; i < std::min(present.size(), former.size()); ++i) {
+    if (former[i].floating && present[i].floating_from)
+      former[i].floating_from = present[i].floating_from;
+  }
+  std::map<int, Sources> of_ports;
+  for (const InterfaceSpec& nic : present) {
+    for (const PortSpec& port : nic.published) {
+      if (port.from) of_ports.emplace(port.port, *port.from);
+    }
+  }
+  for (InterfaceSpec& nic : former) {
+    for (PortSpec& port : nic.published) {
+      if (of_ports.contains(port.port)) port.from = of_ports[port.port];
+    }
+  }
+}
+
 /// If the replacement has exchanged interfaces, the old ones return, as long as their networks
 /// exist. An interface that has stayed keeps its present ports.
 Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& wanted) {
@@ -47,6 +68,7 @@ Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& w
            one.model == other.model;
   };
   if (std::ranges::mismatch(former, present, is_same).in1 == former.end()) return {};
+  UseSourcesOf(present, former);
   for (InterfaceSpec& nic : former) {
     const auto networks = TRY(context.store.networks.List({.uuid = nic.network}));
     if (networks.empty() || networks[0].state != NetworkState::kCreated) return {};

@@ -7,6 +7,7 @@ from typing import Any
 
 import yaml
 
+from support.cluster import slow
 from support.sf_program import REFUSED, USAGE, SfTest
 
 OFFICE, HOME = "203.0.113.0/24", "198.51.100.7/32"
@@ -138,3 +139,17 @@ class Restrictions(SfTest):
             self.apply(lab(kind, name, **{"from": OFFICE}))
         self.assertEqual({443: [OFFICE]}, self.sources())
         self.apply(lab("groups", "web", **{"from": "all"}))
+
+    @slow
+    def test_an_undo_that_brings_back_an_interface_keeps_the_present_sources(self) -> None:
+        def lab(network: str, sources: str) -> dict:
+            return {"name": "lab", "networks": [{"name": "front"}, {"name": "back"}], "instances": [
+                {**BLANK, "name": "box", "networks": [{"name": network, "float": True, "from": sources}],
+                 "ports": [{"port": 443, "from": sources}]}]}
+
+        self.apply(lab("front", f"{OFFICE},{HOME}"))
+        before, = self.client.show("box")["interfaces"]
+        self.apply(lab("back", OFFICE))
+        self.run_sf("--async", "block", "instance", "rebuild", "box", "--undo", "--yes").check_returncode()
+        self.assertEqual(before["macaddr"], self.client.show("box")["interfaces"][0]["macaddr"])
+        self.assertEqual({443: [OFFICE], "floating": [OFFICE]}, self.sources())
