@@ -2,6 +2,7 @@
 #include "node/store/images/named_snapshot_store.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -11,6 +12,7 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_store.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 #include "node/types/image.h"
@@ -54,6 +56,28 @@ void CopySources(const Interface& present, Interface& recorded) {
     const auto now = std::ranges::find(present.published, port.port, &PublishedPort::port);
     if (now != present.published.end()) port.from = now->from;
   }
+}
+
+bool HasSources(const Interface& nic) {
+  return !nic.floating_from.empty() ||
+         std::ranges::any_of(nic.published, [](const auto& port) { return !port.from.empty(); });
+}
+
+Result<void> ChangeRecordedInterfaces(Session& session, const InstanceId& instance,
+                                      const std::function<void(Interface&)>& change) {
+  const auto instances = TRY(SelectInstances(session, {.uuid = instance}));
+  if (instances.empty()) return {};
+  for (const Row& row : TRY(session.Query("SELECT artifact_uuid, instance_record FROM "
+                                          "named_snapshots WHERE lineage = ? FOR UPDATE",
+                                          LineageOf(instances.front())))) {
+    auto recorded =
+        TRY(Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
+                              "the instance of a snapshot"));
+    std::ranges::for_each(recorded.interfaces, change);
+    TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
+                        RecordForRestore(std::move(recorded)), row.Text(0)));
+  }
+  return {};
 }
 
 }  // namespace
@@ -201,21 +225,23 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
 }
 
 Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface) {
-  const auto instances = TRY(SelectInstances(session, {.uuid = interface.instance}));
-  if (instances.empty()) return {};
-  for (const Row& row : TRY(session.Query("SELECT artifact_uuid, instance_record FROM "
-                                          "named_snapshots WHERE lineage = ? FOR UPDATE",
-                                          LineageOf(instances.front())))) {
-    auto recorded =
-        TRY(Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
-                              "the instance of a snapshot"));
-    const auto nic = std::ranges::find(recorded.interfaces, interface.mac, &Interface::mac);
-    if (nic == recorded.interfaces.end()) continue;
-    CopySources(interface, *nic);
-    TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
-                        RecordForRestore(std::move(recorded)), row.Text(0)));
-  }
-  return {};
+  return ChangeRecordedInterfaces(session, interface.instance, [&](Interface& recorded) {
+    if (recorded.mac == interface.mac) CopySources(interface, recorded);
+  });
+}
+
+Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance) {
+  const auto last =
+      TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ? AND f.live = 1", {instance.value}));
+  if (std::ranges::none_of(last, HasSources)) return {};
+  return ChangeRecordedInterfaces(session, instance, [&last](Interface& recorded) {
+    const auto same = std::ranges::find(last, recorded.mac, &Interface::mac);
+    const Interface ways = same == last.end() ? Interface() : *same;
+    recorded.published = ways.published;
+    recorded.floating = ways.floating;
+    recorded.open_ports = ways.open_ports;
+    recorded.floating_from = ways.floating_from;
+  });
 }
 
 }  // namespace sf::store

@@ -60,4 +60,8 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
 /// a restore after a deletion would open a port to all again.
 Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface);
 
+/// Call before `instance` is deleted. If it has a list of sources, its snapshots get its last ports
+/// and floating addresses, because one that was closed since might lead around that list.
+Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance);
+
 }  // namespace sf::store

@@ -259,6 +259,8 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
     if (handover.waits || (made.node == old.node && made.spec.keeps_old_disks))
       made.waits_for_node = old.node;
     TRY(PassInterfaces(session, old.uuid, made));
+    // EndInstance() would record the remaining ones in the snapshots, as if they were all.
+    TRY(DeleteInterfaces(session, events_, old.uuid));
     TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
     TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
     // Without a tombstone, the old disks are never deleted, but at most set aside. After an

@@ -11,6 +11,7 @@
 
 #include "node/base/request_scope.h"
 #include "node/store/event_store.h"
+#include "node/store/images/named_snapshot_store.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
@@ -306,6 +307,7 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
     return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
   }
   TRY(session.Execute("DELETE FROM ports WHERE instance_uuid = ?", id));
+  TRY(CopyWaysInToSnapshots(session, id));
   TRY(DeleteInterfaces(session, events, id));
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
   return events.Add(session,

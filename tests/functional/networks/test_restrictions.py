@@ -153,3 +153,15 @@ class Restrictions(SfTest):
         self.run_sf("--async", "block", "instance", "rebuild", "box", "--undo", "--yes").check_returncode()
         self.assertEqual(before["macaddr"], self.client.show("box")["interfaces"][0]["macaddr"])
         self.assertEqual({443: [OFFICE], "floating": [OFFICE]}, self.sources())
+
+    @slow
+    def test_a_restore_after_a_deletion_opens_no_way_around_a_list(self) -> None:
+        self.box(float=True)
+        self.sf("instance", "publish", "box", "8443:443")
+        self.client.take_named_snapshot("box", "open")
+        self.sf("instance", "defloat", "box")
+        self.sf("instance", "unpublish", "box", "8443")
+        self.sf("instance", "publish", "box", "443", "--from", OFFICE)
+        for step in ("delete box", "restore box open"):
+            self.run_sf("--async", "block", "instance", *step.split()).check_returncode()
+        self.assertEqual({443: [OFFICE]}, self.sources())
