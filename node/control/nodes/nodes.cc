@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/nodes/nodes.h"
 
+#include <algorithm>
+
 #include "node/base/architecture.h"
 #include "node/base/release.h"
 #include "node/store/features.h"
@@ -30,6 +32,19 @@ Result<void> CheckIsNewNode(const store::NodeStore& nodes, const NodeId& name,
   return {};
 }
 
+/// An older node closes the ports that have sources, but would open these.
+Result<void> CheckOpensNothing(const store::Store& store, const JoinRequest& request) {
+  if (request.schema >= store::kIsolationSchema) return {};
+  const auto has_sources = [](const Interface& nic) { return !nic.floating_from.empty(); };
+  if (std::ranges::none_of(TRY(store.networks.List({})), &Network::isolated) &&
+      std::ranges::none_of(TRY(store.interfaces.List({})), has_sources))
+    return {};
+  return Fail(Code::kConflict,
+              "this machine runs an older release, which would open isolated networks and "
+              "restricted floating addresses; install {}",
+              ThisRelease());
+}
+
 }  // namespace
 
 Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
@@ -46,6 +61,7 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
                 "database replica; install {}",
                 ThisRelease());
   }
+  TRY(CheckOpensNothing(context.store, request));
   TRY(store::CheckNoRotation(context.store.database));
   TRY(context.store.join_tokens.Use(request.secret, name));
   if (!is_closed) return "";
