@@ -236,16 +236,14 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     auto started = DefineAndCreate(connection, id, text);
     // Further attempts are part of this call, because on a slow host nobody waits for the first
     // one's error.
-    const auto has_failed_with = [&started](std::string_view words) {
-      return !started && started.error().message.find(words) != std::string::npos;
-    };
-    if (has_failed_with("CPU tuning is not available")) {
-      log::Warn("it gets no CPU shares, because libvirt lacks the cgroup cpu instance={}", id);
+    // A host without the cgroup cpu refuses shares. Only the code tells: libvirtd translates texts.
+    if (!started && started.error().code == Code::kInvalid && CpuSharesIn(text) > 0) {
+      log::Warn("trying without CPU shares instance={} error={}", id, started.error().message);
       text = WithoutCpuShares(std::move(text));
       started = DefineAndCreate(connection, id, text);
     }
     // A disk may not allow native I/O for other reasons.
-    if (!has_failed_with("native")) return started;
+    if (started || started.error().message.find("native") == std::string::npos) return started;
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };
