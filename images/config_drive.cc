@@ -166,7 +166,6 @@ std::string PasswordHook(const std::string& hash) {
 
 constexpr char kUserManagerHook[] = "#cloud-boothook\n#!/bin/sh\n: >/run/sf-start-user-manager\n";
 
-/// The first line of each part is cloud-init's name for its type.
 std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
   std::vector<std::string> parts;
   if (spec.has_agent) parts.push_back(AgentHook());
@@ -175,10 +174,16 @@ std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
     parts.push_back(PasswordHook(spec.password_hash));
   if (const json config = CloudConfig(spec); !config.empty())
     parts.push_back("#cloud-config\n" + Dump(config) + "\n");
+  if (spec.skips_rsa_host_key) parts.push_back("#!/bin/sh\n" + GuestText("rsa_host_key.sh"));
   const std::vector<std::string> servers = NameServers(spec.interfaces);
   if (!servers.empty() || std::ranges::any_of(spec.interfaces, &ConfigDriveInterface::dhcp))
     parts.push_back(NameServersHook(servers));
   return parts;
+}
+
+/// Except in a script, the first line of a part is cloud-init's name for its type.
+std::string TypeOfPart(const std::string& part) {
+  return part.starts_with("#!") ? "x-shellscript" : part.substr(1, part.find('\n') - 1);
 }
 
 /// Several parts need MIME, because cloud-init 25.1 crashes on a JSON list.
@@ -189,10 +194,8 @@ json VendorData(const ConfigDriveSpec& spec) {
   constexpr std::string_view kBoundary = "shakenfist-part";
   std::string mime =
       fmt::format("Content-Type: multipart/mixed; boundary={}\nMIME-Version: 1.0\n\n", kBoundary);
-  for (const std::string& part : parts) {
-    const std::string type = part.substr(1, part.find('\n') - 1);
-    mime += fmt::format("--{}\nContent-Type: text/{}\n\n{}\n", kBoundary, type, part);
-  }
+  for (const std::string& part : parts)
+    mime += fmt::format("--{}\nContent-Type: text/{}\n\n{}\n", kBoundary, TypeOfPart(part), part);
   return {{"cloud-init", fmt::format("{}--{}--\n", mime, kBoundary)}};
 }
 

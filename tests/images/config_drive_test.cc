@@ -78,9 +78,17 @@ TEST_CASE("ConfigDrive: the types of host keys and a password share one cloud-co
   ConfigDriveSpec spec = Spec();
   spec.skips_rsa_host_key = true;
   spec.password_hash = "hash";
-  CHECK(json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init") == R"(#cloud-config
+  const std::string parts = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
+  CHECK_THAT(parts, Catch::Matchers::Contains(R"(Content-Type: text/cloud-config
+
+#cloud-config
 {"chpasswd":{"expire":false},"password":"hash","ssh_genkeytypes":["ecdsa","ed25519"]}
-)");
+
+--shakenfist-part
+Content-Type: text/x-shellscript
+
+#!/bin/sh
+)"));
 }
 
 TEST_CASE("ConfigDrive: a plain instance gets its name, in both versions of the layout") {

@@ -222,6 +222,12 @@ class Shortcuts(DebianTest):
         self.assertEqual("0 rsa\n", without_waits(self.shell(
             f"sf run built --memory 512 -u ../keys -- sh -c '{self.facts}'")))
 
+    def test_a_job_whose_sshd_names_only_the_rsa_key_gets_that_key(self):
+        (self.folder / "rsa").write_text("#cloud-config\nwrite_files:\n- path: /etc/ssh/sshd_config.d/10-policy.conf\n"
+                                         "  content: HostKey /etc/ssh/ssh_host_rsa_key\n")
+        self.assertEqual("0 ecdsa ed25519 rsa\n", without_waits(self.shell(
+            f"sf run {self.debian} --memory 512 -u ../rsa -- sh -c '{self.facts}'")))
+
 
 @slow
 class WithoutAgent(DebianTest):
