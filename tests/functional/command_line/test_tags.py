@@ -39,7 +39,8 @@ class Tags(SfTest):
         return self.client.take_named_snapshot(instance, name)["artifact_uuid"]
 
     def powered_on(self) -> set[str]:
-        return {one["name"] for one in self.client.call("GET", "/instances?children=true") if one["power_state"] == "on"}
+        instances = self.client.call("GET", "/instances?children=true")
+        return {one["name"] for one in instances if one["power_state"] == "on"}
 
     def test_a_tag_is_added_and_removed_without_losing_others(self) -> None:
         self.sf("instance", "create", "web", *BLANK, "--tag", "a", "--tag", "Zoë's lab\r", "--tag", "a", "-m", "k=v")

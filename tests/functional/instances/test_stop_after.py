@@ -162,10 +162,12 @@ class StopAfter(SmallCluster):
             self.bed.sql(self.database, f"UPDATE instances SET state = '{state}' WHERE uuid = '{box}'")
             for verb, body in ways:
                 with self.subTest(state=state, verb=verb):
-                    self.assertIn("CPU quota exceeded", self.client.refused(507, "POST", f"/instances/{box}/{verb}", body))
+                    refusal = self.client.refused(507, "POST", f"/instances/{box}/{verb}", body)
+                    self.assertIn("CPU quota exceeded", refusal)
             self.assertEqual((state, 1), (self.client.show(box)["state"], self.used()["cpus"]))
 
-        box = self.client.call("POST", f"/named-snapshots/{snapshot}/restore", {"replace": True, "stopped": True})["uuid"]
+        box = self.client.call("POST", f"/named-snapshots/{snapshot}/restore",
+                               {"replace": True, "stopped": True})["uuid"]
         self.assertEqual(("off", 1), (self.client.wait(box, "created")["power_state"], self.used()["cpus"]))
         self.client.delete(other)
         self.bed.sql(self.database, f"UPDATE instances SET state = 'error' WHERE uuid = '{box}'")
@@ -214,8 +216,8 @@ class StopAfter(SmallCluster):
         self.assertEqual(1, self.used()["cpus"], "without its lease, the job is an ordinary instance")
         self.client.call("POST", "/instances/pool-1/poweron")
         began = time.time()
-        taken = wait_for(lambda: self.client.request("POST", "/groups/pool/take", {"name": "mine"}).json.get("uuid"), 30,
-                         "the member is ready again")
+        taken = wait_for(lambda: self.client.request("POST", "/groups/pool/take", {"name": "mine"}).json.get("uuid"),
+                         30, "the member is ready again")
         self.assert_stops_in(HOUR, taken, began)
         self.assertEqual(f"{self.client.namespace}/k", self.client.show(taken)["created_by"])
 

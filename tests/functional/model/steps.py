@@ -416,5 +416,5 @@ class StopSteps(Machine):
     """Only the steps that release and claim CPUs and memory. Among all steps, they seldom meet."""
 
     create_instance, limit, drain = GroupSteps.create_instance, GroupSteps.limit, GroupSteps.drain
-    switch, rebuild, stop_after, take_turns = AllSteps.switch, AllSteps.rebuild, AllSteps.stop_after, AllSteps.take_turns
-    set_stop_after = AllSteps.set_stop_after
+    switch, rebuild, take_turns = AllSteps.switch, AllSteps.rebuild, AllSteps.take_turns
+    stop_after, set_stop_after = AllSteps.stop_after, AllSteps.set_stop_after

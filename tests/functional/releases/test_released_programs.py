@@ -188,7 +188,7 @@ class ReleasedStopTimes(SfCommands, ThreeNodes):
     prefix, port = "stoptimes", 18430
     hosts = ("h1", "h2")
     options = ReleasedPrograms.options
-    restart_as = ReleasedRestrictions.restart_as
+    restart_as, old_sf = ReleasedRestrictions.restart_as, ReleasedRestrictions.old_sf
 
     @classmethod
     def make(cls, host, name):
@@ -220,5 +220,5 @@ class ReleasedStopTimes(SfCommands, ThreeNodes):
         self.assertIsNone(plain["created_at"], "the older rebuild has lost it")
         self.sf("namespace", "stop-after", "system", "1h")
         self.assertEqual(1, self.client.call("GET", "/auth/namespaces/system")["used"]["cpus"])
-        subprocess.run([RELEASED / "sf", "instance", "start", "tagged"], env=self.environment(), check=True, timeout=120)
+        self.old_sf("instance", "start", "tagged")
         self.assertIn("stop_at", self.client.show("tagged"))
