@@ -182,12 +182,16 @@ Result<std::vector<AgentOperation>> AgentOperationStore::List(const InstanceId& 
       instance.value);
 }
 
+// Few operations are unfinished, but a busy server's statistics may suggest to begin with the
+// node's instances, which include the deleted ones.
 Result<std::vector<AgentOperation>> AgentOperationStore::NextOn(const NodeId& node) const {
-  return Select(fmt::format("JOIN (SELECT MIN(o.position) AS position FROM agent_operations o"
-                            " JOIN instances i ON i.uuid = o.instance_uuid WHERE i.node = ? AND {}"
-                            " GROUP BY o.instance_uuid) next ON next.position = o.position",
-                            kUnfinished),
-                node.value);
+  return Select(
+      fmt::format("JOIN (SELECT MIN(o.position) AS position"
+                  " FROM agent_operations o FORCE INDEX (by_state)"
+                  " STRAIGHT_JOIN instances i ON i.uuid = o.instance_uuid WHERE i.node = ? AND {}"
+                  " GROUP BY o.instance_uuid) next ON next.position = o.position",
+                  kUnfinished),
+      node.value);
 }
 
 Result<std::set<AgentOperationId>> AgentOperationStore::Unfinished() const {
