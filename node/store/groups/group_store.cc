@@ -394,11 +394,11 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(session.Execute(
-        "UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE,"
-        " delete_at = IF(? = 0, delete_at, UNIX_TIMESTAMP(NOW(6)) + ?),"
-        " lease = ?, created_by = ?, version = version + 1 WHERE uuid = ?",
+        fmt::format("UPDATE instances i SET name = ?, group_uuid = '', member_ready = FALSE,"
+                    " delete_at = IF(? = 0, delete_at, UNIX_TIMESTAMP(NOW(6)) + ?),"
+                    " lease = ?, created_by = ?, {}, version = version + 1 WHERE uuid = ?",
+                    StopTimeAssignments()),
         as.name, as.delete_after_s, as.delete_after_s, as.leased, CurrentCreator(), taken));
-    if (!as.leased) TRY(ResetStopTime(session, taken));
     if (as.ssh_key) {
       TRY(session.Execute(
           "UPDATE instances SET spec = JSON_SET(spec, '$.ssh_key', ?) WHERE uuid = ?", *as.ssh_key,
@@ -423,12 +423,12 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
 
 Result<void> GroupStore::TakeAgain(const InstanceId& member, const std::string& name) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto changed =
-        TRY(session.Execute("UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE, "
-                            "version = version + 1 WHERE uuid = ? AND group_uuid <> ''",
-                            name, member));
+    const auto changed = TRY(session.Execute(
+        fmt::format("UPDATE instances i SET name = ?, group_uuid = '', member_ready = FALSE, {},"
+                    " version = version + 1 WHERE uuid = ? AND group_uuid <> ''",
+                    StopTimeAssignments()),
+        name, member));
     if (changed == 0) return {};
-    TRY(ResetStopTime(session, member));
     return events_.Add(
         session,
         {.object_type = "instance",

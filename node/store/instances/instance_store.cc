@@ -253,14 +253,14 @@ Result<void> InstanceStore::Lock(const Instance& instance) {
 // The stored description may have fields of a newer release, which must stay.
 Result<void> InstanceStore::RecordRequest(const Instance& is, const Instance& wanted) {
   const InstanceSpec& spec = wanted.spec;
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(session.Execute(
-        "UPDATE instances SET spec = JSON_SET(spec, '$.delete_after', CAST(? AS SIGNED),"
-        " '$.placed_on', NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0),"
-        " version = version + 1 WHERE uuid = ?",
-        spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, is.uuid));
-    return is.leased == wanted.leased ? Result<void>() : ResetStopTime(session, is.uuid);
-  });
+  TRY(database_.Execute(
+      fmt::format(
+          "UPDATE instances i SET spec = JSON_SET(spec, '$.delete_after', CAST(? AS SIGNED),"
+          " '$.placed_on', NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0),"
+          " version = version + 1{} WHERE uuid = ?",
+          is.leased == wanted.leased ? "" : ", " + StopTimeAssignments()),
+      spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, is.uuid));
+  return {};
 }
 
 Result<std::vector<DeviceHolder>> InstanceStore::DeviceHolders() const {

@@ -6,20 +6,6 @@
 #include "node/store/instances/instance_store.h"
 
 namespace sf::store {
-namespace {
-
-/// `which` is a condition on the instance `i`.
-std::string ResetStatement(std::string_view which) {
-  return fmt::format(
-      "UPDATE instances i JOIN namespaces n ON n.name = i.namespace"
-      " SET i.stop_at = IF({0}, UNIX_TIMESTAMP(NOW(6)) + n.stop_after, 0),"
-      " i.releases_capacity = {0} OR {1}, i.version = i.version + 1"
-      " WHERE {2} AND i.state IN ('initial', 'creating', 'created', 'error')"
-      " AND ({0} OR i.releases_capacity)",
-      "(n.stop_after > 0 AND i.group_uuid = '' AND i.lease = 0)", kIsReleased, which);
-}
-
-}  // namespace
 
 void SetStopTime(Instance& instance, const NamespaceRules& rules) {
   const bool applies = rules.stop_after_s > 0 && instance.member.group.empty() && !instance.leased;
@@ -27,13 +13,21 @@ void SetStopTime(Instance& instance, const NamespaceRules& rules) {
   instance.releases_capacity = applies;
 }
 
-Result<void> ResetStopTime(Session& session, const InstanceId& id) {
-  TRY(session.Execute(ResetStatement("i.uuid = ?"), id));
-  return {};
+std::string StopTimeAssignments() {
+  return fmt::format(
+      "stop_at = COALESCE(UNIX_TIMESTAMP(NOW(6)) + (SELECT n.stop_after FROM namespaces n WHERE"
+      " n.name = i.namespace AND n.stop_after > 0 AND i.group_uuid = '' AND i.lease = 0), 0),"
+      " releases_capacity = i.stop_at > 0 OR {}",
+      kIsReleased);
 }
 
 Result<void> ResetStopTimes(Session& session, const NamespaceId& name_space) {
-  TRY(session.Execute(ResetStatement("i.namespace = ?"), name_space));
+  TRY(session.Execute(
+      fmt::format("UPDATE instances i SET {}, version = version + 1 WHERE namespace = ?"
+                  " AND state IN ('initial', 'creating', 'created', 'error')"
+                  " AND group_uuid = '' AND (lease = 0 OR releases_capacity)",
+                  StopTimeAssignments()),
+      name_space));
   return {};
 }
 

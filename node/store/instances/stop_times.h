@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
+
 #include "node/base/id.h"
 #include "node/model/instance.h"
 #include "node/store/access/namespace_limits.h"
@@ -13,9 +15,12 @@ namespace sf::store {
 /// Applies this rule to an instance that is being created or started.
 void SetStopTime(Instance& instance, const NamespaceRules& rules);
 
-/// These apply it to the rows, after the setting or an exemption has changed. A released instance
-/// stays so in any case, because only a start checks that its capacity is free.
-Result<void> ResetStopTime(Session& session, const InstanceId& id);
+/// Returns SQL that applies it to the row `i`, for an UPDATE that changes an exemption. Put it
+/// after those assignments, because MySQL makes them from left to right. A released instance stays
+/// so in any case, because only a start checks that its capacity is free.
+std::string StopTimeAssignments();
+
+/// Applies it to the instances of a namespace whose setting has changed.
 Result<void> ResetStopTimes(Session& session, const NamespaceId& name_space);
 
 }  // namespace sf::store
