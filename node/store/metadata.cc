@@ -89,12 +89,16 @@ Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std:
 Result<bool> EditMetadata(Store& store, const MetadataTable& where, const std::string& object,
                           const std::string& key, const std::function<json(const json&)>& edit) {
   const std::string select =
-      fmt::format("SELECT metadata FROM {} WHERE {} = ? FOR UPDATE", where.table, where.key_column);
+      fmt::format("SELECT metadata, state = 'deleted' FROM {} WHERE {} = ? FOR UPDATE", where.table,
+                  where.key_column);
   bool has_changed = false;
   TRY(store.Together(Finish::kCommit, [&](Store& within) -> Result<void> {
-    const json before =
-        TRY(ParseMetadata(TRY(within.database.Query(select, object)), where, object))
-            .value(key, json());
+    const auto rows = TRY(within.database.Query(select, object));
+    const json before = TRY(ParseMetadata(rows, where, object)).value(key, json());
+    // A rebuild may just have copied the metadata to a successor, which a repeated request finds.
+    if (rows.front().Integer(1) != 0)
+      return Fail(Code::kNotReady, "{} {} was modified concurrently; try again", where.noun,
+                  object);
     const json after = edit(before);
     has_changed = after != before;
     if (!has_changed) return {};

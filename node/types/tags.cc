@@ -6,6 +6,14 @@
 #include "node/base/text.h"
 
 namespace sf {
+namespace {
+
+/// A tag that a script has read from a file may end in a carriage return.
+bool IsSameTag(std::string_view one, std::string_view other) {
+  return Trimmed(one) == Trimmed(other);
+}
+
+}  // namespace
 
 Tags ReadTags(const nlohmann::json& value) {
   Tags tags;
@@ -22,7 +30,8 @@ Tags TagsOf(const nlohmann::json& metadata) {
 }
 
 bool HasTag(const nlohmann::json& metadata, std::string_view tag) {
-  return std::ranges::count(TagsOf(metadata), tag) > 0;
+  const auto is_it = [tag](const std::string& own) { return IsSameTag(own, tag); };
+  return !Trimmed(tag).empty() && std::ranges::any_of(TagsOf(metadata), is_it);
 }
 
 Result<void> CheckNewTag(const std::string& tag) {
@@ -40,7 +49,8 @@ Result<void> CheckNewTag(const std::string& tag) {
 }
 
 Tags TagChange::AppliedTo(Tags tags) const {
-  for (const std::string& tag : remove) std::erase(tags, tag);
+  for (const std::string& tag : remove)
+    std::erase_if(tags, [&tag](const std::string& own) { return IsSameTag(own, tag); });
   for (const std::string& tag : add) {
     if (std::ranges::count(tags, tag) == 0) tags.push_back(tag);
   }

@@ -22,7 +22,7 @@ Result<std::vector<InstanceView>> ListTagged(ApiClient& client, const std::strin
   std::erase_if(instances, [&](const InstanceView& one) {
     const bool is_in_scope =
         one.name_space == own || (with_children && one.name_space.starts_with(own + "."));
-    return tag.empty() || !is_in_scope || !HasTag(one.metadata, tag) || IsEnding(one.state);
+    return !is_in_scope || !HasTag(one.metadata, tag) || IsEnding(one.state);
   });
   return instances;
 }
@@ -60,8 +60,10 @@ Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
   const bool with_children = Has(given, "children");
   const auto tagged = TRY(ListTagged(client, tag, with_children));
   if (tagged.empty()) {
-    return Fail(Code::kNotFound, "no instance in namespace {}{} has the tag '{}'",
-                client.name_space(), with_children ? " or its children" : "", tag);
+    const bool is_in_children = !with_children && !TRY(ListTagged(client, tag, true)).empty();
+    return Fail(Code::kNotFound, "no instance in namespace {}{} has the tag '{}'{}",
+                client.name_space(), with_children ? " or its children" : "", tag,
+                is_in_children ? "; for those in its children, add --children" : "");
   }
   std::vector<Target> targets;
   std::vector<std::string> labels;

@@ -9,26 +9,22 @@
 namespace sf::cli {
 namespace {
 
-/// A tag that a script has read from a file may end in a carriage return.
-Tags TagsIn(const Arguments& given, std::string_view key) {
-  Tags tags;
-  for (const std::string& word : All(given, key)) tags.emplace_back(Trimmed(word));
-  return tags;
-}
-
 Result<nlohmann::json> AdditionOf(const Arguments& given) {
   return ToApi(TagChange{.add = TRY(NewTagsIn(given, "tags"))});
 }
 
 Result<nlohmann::json> RemovalOf(const Arguments& given) {
-  return ToApi(TagChange{.remove = TagsIn(given, "tags")});
+  return ToApi(TagChange{.remove = All(given, "tags")});
 }
 
 }  // namespace
 
 Result<Tags> NewTagsIn(const Arguments& given, std::string_view key) {
-  Tags tags = TagsIn(given, key);
-  for (const std::string& tag : tags) TRY(CheckNewTag(tag));
+  Tags tags;
+  for (const std::string& word : All(given, key)) {
+    tags.emplace_back(Trimmed(word));
+    TRY(CheckNewTag(tags.back()));
+  }
   return tags;
 }
 

@@ -59,6 +59,23 @@ class Tags(SfTest):
         self.assertEqual("", self.sf("instance", "untag", "web", "b", "c", *many))
         self.assertEqual({"k": "v"}, self.client.show(web)["metadata"])
 
+    def test_a_tag_that_meets_a_rebuild_is_not_lost(self) -> None:
+        old = self.create("box")
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            # The row stays locked until the request waits for it, and then looks as a rebuild leaves it.
+            rebuild = pool.submit(self.bed.sql, self.node.database, f"""
+                BEGIN; UPDATE instances SET state = 'deleted' WHERE uuid = '{old}';
+                SELECT GET_LOCK('rebuilt', 0); DO SLEEP(2); COMMIT""")
+            wait_for(lambda: self.bed.sql(self.node.database, "SELECT IS_FREE_LOCK('rebuilt')") == [["0"]]
+                     or rebuild.done(), 10, "the row is locked")
+            self.assertIn(self.client.request("POST", f"/instances/{old}/tags", {"add": ["x"]}).status, (406, 409))
+
+    def test_blanks_around_a_stored_tag_do_not_count(self) -> None:
+        self.create("odd", " s ", "")
+        for tag, listed in (("s\r", 1), (" s ", 1), ("", 0)):
+            self.assertEqual(listed, self.sf("instance", "list", "--tag", tag).count("odd"), repr(tag))
+        self.assertEqual("", self.sf("instance", "untag", "odd", "s", ""))
+
     def test_a_clone_takes_more_tags_and_a_lab_file_is_warned_of(self) -> None:
         lab = "name: lab\ninstances:\n- {name: db, cpus: 1, memory: 128, disk: [{size: 1}], network: []}\n"
         self.sf("apply", "-", stdin=lab)
@@ -88,6 +105,8 @@ class Tags(SfTest):
             self.fails(USAGE, "instance", verb, "a", "--tag", "lesson4")
             self.fails(USAGE, "instance", verb, "a", "--children")
         self.fails(NOT_FOUND, "instance", "poweroff", "--tag", "lesson4", client=self.admin)
+        self.sf("instance", "tag", f"{ann.namespace}/hers", "only")
+        self.assertIn("add --children", self.fails(NOT_FOUND, "instance", "poweroff", "--tag", "only"))
         self.assertEqual(everything, self.powered_on())
 
         done = self.run_sf("instance", "poweroff", "--tag", "lesson4")
