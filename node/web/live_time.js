@@ -5,6 +5,7 @@ import { nodeTime } from "./api.js";
 import { duration, h, morph, time } from "./dom.js";
 
 const PERIOD = 5000;
+const SOON = 900; // seconds
 const MINUTES_PER_HOUR = 60;
 const MINUTES_PER_DAY = 24 * MINUTES_PER_HOUR;
 
@@ -17,7 +18,11 @@ export function timeSpan(seconds) {
 }
 
 const WORDS = {
-  until: (moment) => (moment > nodeTime() ? `in ${timeSpan(moment - nodeTime())}` : "now"),
+  until(moment) {
+    const left = moment - nodeTime();
+    const words = left > 0 ? `in ${timeSpan(left)}` : "now";
+    return left < SOON ? h("strong", { class: "error" }, words) : words;
+  },
   since: (moment) => duration(nodeTime() - moment),
 };
 

@@ -10,7 +10,7 @@ import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { makeKeys } from "./keys.js";
 import { fullName } from "./list.js";
 import { askNewPassword } from "./password.js";
-import { stopNotice } from "./power.js";
+import { powerButton, stopNotice } from "./power.js";
 import { loadScreen } from "./screen.js";
 import { recall, remember, session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
@@ -66,7 +66,10 @@ export function showStream(place, tools, ref, kind) {
 
   /** After a click on its button, the keyboard belongs to the guest again. */
   function showStopTime(instance) {
-    if (instance) morph(stopTime, stopNotice(instance, tools, { class: "help", onclick: () => use("focus") }));
+    if (!instance) return;
+    morph(stopTime, stopNotice(instance, tools, { class: "help", onclick: () => use("focus") }),
+      instance.status === "off" && h("p", { class: "help" }, "This instance is off. Start it, and then reconnect.",
+        powerButton(instance, tools)));
   }
 
   function showLogin(instance) {
@@ -119,6 +122,7 @@ export function showStream(place, tools, ref, kind) {
     });
     stream.addEventListener("close", ({ code, reason }) => {
       if (connection.stream !== stream) return;
+      live.refresh(); // The instance may have been stopped.
       if (code === REGULAR_END) return tell("disconnected", reason || "The instance closed the connection");
       if (!openedAt) return outage ? retry(outage) : tell("disconnected", REFUSED);
       const since = outage && Date.now() - openedAt < STEADY ? outage.since : Date.now();

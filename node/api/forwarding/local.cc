@@ -78,10 +78,7 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   auto done = OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
     // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
     if (power.wanted == 0) TRY(store_.instances.WantPowerOff(id));
-    if (power.wanted == 1) {
-      TRY(store_.instances.WantPowerOn(id));
-      TRY(Start(id));
-    }
+    if (power.wanted == 1) TRY(Start(id));
     TRY(power_.Request(id, power.request));
     if (power.request == PowerRequest::kReset) MarkStart(id);
     const compute::DomainState state = TRY(hypervisor_.State(id));
@@ -109,9 +106,12 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
 }
 
 Result<void> LocalInstances::Start(const InstanceId& id) {
+  const auto state = hypervisor_.State(id);
+  // A paused domain refuses the request, which must then leave the stop time alone.
+  if (state && state->power == compute::Power::kPaused) return {};
+  TRY(store_.instances.WantPowerOn(id));
   // The guest may have powered off so recently that its watcher has not noticed.
-  if (const auto state = hypervisor_.State(id);
-      state ? IsOff(*state) : state.error().code == Code::kNotFound) {
+  if (state ? IsOff(*state) : state.error().code == Code::kNotFound) {
     TRY(EndBoot(id, BootState::kUnknown));
     MarkStart(id);
   }

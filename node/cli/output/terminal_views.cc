@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cctype>
+#include <ctime>
 #include <map>
 #include <sstream>
 
@@ -54,6 +55,23 @@ std::string DisksSection(const std::vector<DiskSpec>& disks, std::int64_t spare_
 std::string StatusInWords(const InstanceView& instance) {
   return Capitalised(
       ToString(StatusOf(instance.state, instance.power_state, instance.error_message.has_value())));
+}
+
+std::string StopInWords(const InstanceView& instance) {
+  if (!instance.stop_at) return "";
+  const bool has_come = *instance.stop_at <= static_cast<double>(std::time(nullptr));
+  return has_come ? "stopping" : TimeLeftInWords(*instance.stop_at);
+}
+
+/// One instance with many tags must not widen all rows of a list.
+Tags FirstTagsOf(const InstanceView& instance) {
+  constexpr std::size_t kShown = 4;
+  Tags tags = TagsOf(instance.metadata);
+  if (tags.size() <= kShown) return tags;
+  const std::size_t others = tags.size() - kShown;
+  tags.resize(kShown);
+  tags.push_back(fmt::format("+{}", others));
+  return tags;
 }
 
 std::string OnlyFrom(const Sources& sources) {
@@ -207,8 +225,8 @@ Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string
             {"MEMORY", MemoryInWords(instance.memory_mb)},
             {"NODE", instance.node},
             {"AGE", instance.created_at, Format::kAge},
-            {"STOPS IN", instance.stop_at ? TimeLeftInWords(*instance.stop_at) : ""},
-            {"TAGS", TagsOf(instance.metadata)},
+            {"STOPS IN", StopInWords(instance)},
+            {"TAGS", FirstTagsOf(instance)},
             {"ADDRESSES", instance.interfaces, Format::kAddresses}};
   };
   return TableOf(instances, style, describe, {"STOPS IN", "TAGS"});

@@ -79,6 +79,12 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
     return Fail(
         Code::kConflict,
         "this node runs an older release that does not support leases; upgrade it, or use --keep");
+  if (const auto& stop_at = member.instance.stop_at) {
+    Warn(fmt::format(
+        "{} will be stopped in {}, even if the job still runs, because it is kept and its "
+        "namespace has stop-after",
+        member.instance.name, TimeLeftInWords(*stop_at)));
+  }
   if (is_taken && Has(own.given, "delete-after")) {
     const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
     TRY(OutlastOutage(client, [&] {

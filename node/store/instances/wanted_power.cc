@@ -14,14 +14,16 @@
 namespace sf::store {
 namespace {
 
-/// Its disks are local, so the instance cannot start on another node as it is.
+/// Its disks are local, so the instance cannot start on another node as it is. With --keep, a later
+/// move takes a new snapshot, and the restore takes the newest.
 tl::unexpected<Error> SuggestMove(Error full, const Instance& instance) {
   if (full.code != Code::kNoCapacity || !instance.releases_capacity)
     return tl::unexpected(std::move(full));
   full.message += fmt::format(
-      "; stop another instance there, or move this one to a node with capacity: "
-      "sf instance snapshot {0} move && sf instance restore {0} move",
-      ReferenceTo(instance.spec.name_space.value, instance.spec.name));
+      "; stop another instance there, or move this one by taking a snapshot and restoring it: "
+      "sf instance snapshot {0} move --keep 1 && sf instance restore {0}{1}",
+      ReferenceTo(instance.spec.name_space.value, instance.spec.name),
+      instance.spec.placed_on ? " -p OTHER_NODE" : "");
   return WithShortage(Shortage::kCapacity, Because(Reason::kNoRoom, tl::unexpected(full)));
 }
 
@@ -79,10 +81,10 @@ Result<void> InstanceStore::PostponeOverdueStops(const NodeId& node, std::int64_
           session.Execute("UPDATE instances SET stop_at = UNIX_TIMESTAMP(NOW(6)) + ?,"
                           " version = version + 1 WHERE uuid = ?",
                           seconds, row.Text(0)));
-      TRY(events_.Add(session, {.object_type = "instance",
-                                .object = row.Text(0),
-                                .message = "stop time postponed, because it passed while the node "
-                                           "or the database was down"}));
+      TRY(events_.Add(
+          session, {.object_type = "instance",
+                    .object = row.Text(0),
+                    .message = "stop time postponed, because the node or the database was down"}));
     }
     return {};
   });

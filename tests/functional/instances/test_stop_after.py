@@ -138,7 +138,7 @@ class StopAfter(SmallCluster):
 
         other = self.running("other", cpus=2, placed_on=self.node.name)
         self.assertRegex(self.fails(REFUSED, "instance", "start", "box"),
-                         "2 of 4 CPUs in use, 3 more needed.*sf instance snapshot box move && sf instance restore box")
+                         "2 of 4 CPUs in use, 3 more needed.*sf instance snapshot box .* restore box -p OTHER_NODE")
         self.limit(cpus=4)
         self.assertRegex(self.client.refused(507, "POST", f"/instances/{box}/poweron"),
                          r"CPU quota exceeded.*used by other \(2\)$")
@@ -176,13 +176,16 @@ class StopAfter(SmallCluster):
         self.assert_stops_in(HOUR, box, began)
         self.assertEqual(2, self.used()["cpus"])
 
-    def test_the_move_that_a_full_node_suggests_works(self) -> None:
+    def test_the_move_that_a_full_node_suggests_works_each_time(self) -> None:
         home = self.client.show(self.stopped("box"))["node"]
-        self.running("other", cpus=NODE_CPUS, placed_on=home)
-        for command in self.fails(REFUSED, "instance", "start", "box").rpartition(": ")[2].split("&&"):
-            self.sf(*command.split()[1:])
-        moved = self.client.show("box")
-        self.assertEqual(("on", True), (moved["power_state"], moved["node"] != home))
+        for number in range(2):
+            self.running(f"other{number}", cpus=NODE_CPUS, placed_on=home)
+            for command in self.fails(REFUSED, "instance", "start", "box").rpartition(": ")[2].split("&&"):
+                self.run_sf(*command.split()[1:]).check_returncode()
+            moved = self.client.show("box")
+            self.assertEqual(("on", True), (moved["power_state"], moved["node"] != home))
+            home = moved["node"]
+            self.client.call("POST", "/instances/box/poweroff")
 
     def test_after_never_a_stopped_instance_claims_at_its_next_start(self) -> None:
         self.limit(cpus=1)

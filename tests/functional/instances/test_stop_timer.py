@@ -10,7 +10,7 @@ from support.stop_times import SECONDS_AFTER_OUTAGE, SHUTDOWN_SECONDS, QuickNode
 
 ASKED = "instance asked to shut down, because its stop time has come"
 POWERED_OFF = "instance will be powered off, because it has not shut down in time"
-POSTPONED = "stop time postponed, because it passed while the node or the database was down"
+POSTPONED = "stop time postponed, because the node or the database was down"
 
 
 class StopTimer(SfTest):
@@ -44,6 +44,9 @@ class StopTimer(SfTest):
         deaf, kept = self.create("deaf", self.empty), self.create("kept", self.empty)
         self.client.wait_console(tiny, "TINY BOOTED", BOOT)
         self.client.call("POST", f"/instances/{tiny}/pause")
+        stop_at = self.client.show(tiny)["stop_at"]
+        self.client.refused(409, "POST", f"/instances/{tiny}/poweron")
+        self.assertEqual(stop_at, self.client.show(tiny)["stop_at"], "a refused start changes nothing")
         make_overdue(self.node, tiny, deaf, kept)
         wait_for(lambda: self.times_of(kept, ASKED), 20, "the timer asks the guest")
         self.client.call("POST", f"/instances/{kept}/poweron")
@@ -73,6 +76,14 @@ class StopTimer(SfTest):
         self.wait_power(tiny, "off", BOOT)
         self.assertRegex(self.client.console(tiny), "(?s)TINY BOOTS=2.*TINY POWERBUTTON")
         self.assertEqual([], self.times_of(tiny, POWERED_OFF))
+
+    @slow
+    def test_only_a_job_that_is_kept_has_a_stop_time_and_says_so(self) -> None:
+        tiny = self.offer("tiny", guest("tiny"))
+        for flags, warns in ((["--keep"], True), ([], False)):
+            done = self.run_sf("run", "--memory", "128", *flags, tiny, "true", SHAKENFIST_ASYNC="block")
+            self.assertEqual((0, warns), (done.returncode, "will be stopped in 1 h" in done.stderr), done.stderr)
+        self.sf("instance", "delete-all", "--confirm")
 
     @slow
     def test_an_outage_stops_nothing_and_gives_more_time(self) -> None:

@@ -83,7 +83,7 @@ class TakingTurns(InBrowser, NodeTest):
 
         make_overdue(self.node, *labs)
         wait_for(lambda: all(student.show("lab")["power_state"] == "off" for student in morning), 60, "they stop")
-        browser.wait("!document.querySelector('[data-until]')")
+        browser.wait_text("This instance is off. Start it")
         browser.click("Close")
         self.change_user(afternoon)
         self.act_on_lesson("Start")
