@@ -153,6 +153,16 @@ Result<BridgePort> BridgePortOf(const GuestNic& nic, const std::map<std::string,
   return BridgePort{bridge->second.index, nic.mtu};
 }
 
+/// Returns at least the taps of `nics` and their bridges. Any link may be a port of a LAN's bridge.
+Result<std::vector<Link>> ReadLinksFor(std::span<const GuestNic> nics, Netlink& netlink) {
+  std::set<std::string> names;
+  for (const GuestNic& nic : nics) {
+    if (!nic.lan_bridge.empty()) return netlink.Links();
+    names.insert({TapName(nic.interface), BridgeName(nic.vni)});
+  }
+  return netlink.FindLinks(names);
+}
+
 /// The changes that the tap's link needs. The kernel sets the bridge after the MAC address and MTU.
 SetLink Difference(const Link& tap, const GuestNic& nic, BridgePort port) {
   SetLink set{.index = tap.index};
@@ -195,7 +205,7 @@ Result<std::size_t> GuestNics::RestoreRules(std::vector<GuestNic> nics) {
   const std::lock_guard lock(mutex_);
   Nftables nftables = TRY(Nftables::Open());
   const Chains chains = TRY(ReadChains(nftables));
-  const auto taps = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+  const auto taps = TRY(ReadTaps());
   std::erase_if(nics, [&](const GuestNic& nic) {
     return !taps.contains(TapName(nic.interface)) || chains.marks.contains(TapName(nic.interface));
   });
@@ -205,7 +215,7 @@ Result<std::size_t> GuestNics::RestoreRules(std::vector<GuestNic> nics) {
 
 Result<void> GuestNics::Reconnect(std::vector<GuestNic> nics) {
   const std::lock_guard lock(mutex_);
-  const auto taps = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+  const auto taps = TRY(ReadTaps());
   std::erase_if(nics, [&taps](const GuestNic& nic) {
     const auto tap = taps.find(TapName(nic.interface));
     return nic.lan_bridge.empty() || tap == taps.end() || tap->second.master != 0;
@@ -222,7 +232,7 @@ Result<void> GuestNics::MakeAll(std::span<const GuestNic> nics) {
   Nftables nftables = TRY(Nftables::Open());
   const Chains chains = TRY(ReadChains(nftables));
   std::map<std::string, Link> links;
-  for (Link& link : TRY(netlink.Links())) links[link.name] = std::move(link);
+  for (Link& link : TRY(ReadLinksFor(nics, netlink))) links[link.name] = std::move(link);
   Result<void> all = {};
   std::vector<Tap> made;
   std::vector<Change> plugs;
@@ -287,7 +297,7 @@ Result<void> GuestNics::Remove(const InstanceId& instance) {
   std::vector<Link> taps;
   std::set<std::string> chains;
   const std::string alias = fmt::format("shakenfist {} {}/", cluster_id_, instance);
-  for (auto& [name, tap] : ReadTaps(TRY(TRY(Netlink::Open()).Links()))) {
+  for (auto& [name, tap] : TRY(ReadTaps())) {
     if (!tap.alias.starts_with(alias)) continue;
     chains.insert(name);
     taps.push_back(tap);
@@ -304,7 +314,7 @@ Result<GuestNics::Present> GuestNics::Read() {
   const Chains chains = TRY(ReadChains(nftables));
   present.table = chains.table;
   for (const auto& [name, mark] : chains.marks) present.chains.insert(name);
-  present.taps = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+  present.taps = TRY(ReadTaps());
   return present;
 }
 
@@ -321,7 +331,7 @@ Result<void> GuestNics::Keep(std::span<const GuestNic> nics, const Present& pres
   }
   const std::lock_guard lock(mutex_);
   if (!taps.empty()) {  // Remove() may have removed some since they were read.
-    const auto left = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+    const auto left = TRY(ReadTaps());
     std::erase_if(taps, [&left](const Link& tap) {
       return !left.contains(tap.name) || left.at(tap.name).index != tap.index;
     });
@@ -396,11 +406,11 @@ Result<GuestNics::Chains> GuestNics::ReadChains(Nftables& nftables) const {
   return chains;
 }
 
-std::map<std::string, Link> GuestNics::ReadTaps(const std::vector<Link>& links) const {
+Result<std::map<std::string, Link>> GuestNics::ReadTaps() const {
   std::map<std::string, Link> taps;
   const std::string alias = fmt::format("shakenfist {} ", cluster_id_);
-  for (const Link& link : links) {
-    if (link.kind == "tun" && link.alias.starts_with(alias)) taps[link.name] = link;
+  for (const Link& link : TRY(TRY(Netlink::Open()).LinksOf("tun"))) {
+    if (link.alias.starts_with(alias)) taps[link.name] = link;
   }
   return taps;
 }

@@ -105,7 +105,7 @@ class GuestNics {
   };
   // These need mutex_.
   Result<Chains> ReadChains(Nftables& nftables) const;
-  std::map<std::string, Link> ReadTaps(const std::vector<Link>& links) const;
+  Result<std::map<std::string, Link>> ReadTaps() const;
   Result<void> MakeAll(std::span<const GuestNic> nics);
   /// Appends the tap to `made` if it had to be created.
   Result<Part> Prepare(const GuestNic& nic, const std::map<std::string, Link>& links,

@@ -232,12 +232,31 @@ Result<void> Netlink::Read(const Question& question, const TakeMessage& take,
   return Fail(Code::kUnavailable, "cannot {}: the list keeps changing", Describe(question));
 }
 
-Result<std::vector<Link>> Netlink::Links() {
+Result<std::vector<Link>> Netlink::ReadLinks(const Question& question) {
   std::vector<Link> links;
   const auto take = [&](nlmsghdr* message) {
     if (auto link = ToLink(message)) links.push_back(*std::move(link));
   };
-  TRY(Read(AllLinks{}, take, [&] { links.clear(); }));
+  TRY(Read(question, take, [&] { links.clear(); }));
+  return links;
+}
+
+Result<std::vector<Link>> Netlink::Links() { return ReadLinks(AllLinks{}); }
+
+Result<std::vector<Link>> Netlink::LinksOf(const std::string& kind) {
+  std::vector<Link> links = TRY(ReadLinks(LinksOfKind{kind}));
+  // The kernel ignores the filter while the module for that kind is not loaded.
+  std::erase_if(links, [&kind](const Link& link) { return link.kind != kind; });
+  return links;
+}
+
+Result<std::vector<Link>> Netlink::FindLinks(const std::set<std::string>& names) {
+  std::vector<Link> links;
+  for (const std::string& name : names) {
+    auto link = FindLink(name);
+    if (!link && link.error().code == Code::kNotFound) continue;
+    links.push_back(TRY(std::move(link)));
+  }
   return links;
 }
 
@@ -250,13 +269,19 @@ Result<Link> Netlink::FindLink(const std::string& name) {
   return *std::move(link);
 }
 
-Result<std::vector<FdbEntry>> Netlink::FdbEntries() {
+Result<std::vector<FdbEntry>> Netlink::ReadFdbEntries(const Question& question) {
   std::vector<FdbEntry> entries;
   const auto take = [&](nlmsghdr* message) {
     if (const auto entry = ToFdbEntry(message)) entries.push_back(*entry);
   };
-  TRY(Read(AllFdbEntries{}, take, [&] { entries.clear(); }));
+  TRY(Read(question, take, [&] { entries.clear(); }));
   return entries;
+}
+
+Result<std::vector<FdbEntry>> Netlink::FdbEntries() { return ReadFdbEntries(AllFdbEntries{}); }
+
+Result<std::vector<FdbEntry>> Netlink::FdbEntries(int link) {
+  return ReadFdbEntries(FdbEntriesOf{link});
 }
 
 Result<std::vector<LinkAddress>> Netlink::Addresses() {

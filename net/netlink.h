@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -29,10 +30,15 @@ class Netlink {
  public:
   static Result<Netlink> Open();
 
+  /// A host has two links for each network, so prefer the next three if they suffice.
   Result<std::vector<Link>> Links();
+  Result<std::vector<Link>> LinksOf(const std::string& kind);
+  /// Those of the links that exist.
+  Result<std::vector<Link>> FindLinks(const std::set<std::string>& names);
   Result<Link> FindLink(const std::string& name);  ///< kNotFound
   /// The entries of VXLAN devices: flood entries and learned ones.
   Result<std::vector<FdbEntry>> FdbEntries();
+  Result<std::vector<FdbEntry>> FdbEntries(int link);
   Result<std::vector<LinkAddress>> Addresses();
   /// The addresses for which the kernel answers ARP on behalf of others.
   Result<std::vector<AddProxyNeighbour>> ProxyNeighbours();
@@ -52,6 +58,8 @@ class Netlink {
 
   using TakeMessage = std::function<void(nlmsghdr*)>;
 
+  Result<std::vector<Link>> ReadLinks(const Question& question);
+  Result<std::vector<FdbEntry>> ReadFdbEntries(const Question& question);
   Result<void> DoBatch(std::span<const Change> changes);
   /// Passes the answers to `question` to `take`. Calls `again` before each attempt, to discard the
   /// answers of the one before.

@@ -363,6 +363,19 @@ Message Write(const LinkNamed& question) {
   return message;
 }
 
+Message Write(const LinksOfKind& question) {
+  Message message = Write(AllLinks{});
+  message.Nest(IFLA_LINKINFO, [&] { message.Text(IFLA_INFO_KIND, question.kind); });
+  return message;
+}
+
+// Unless a socket asks for strict checks, the kernel takes this filter only from a link's header.
+Message Write(const FdbEntriesOf& question) {
+  ifinfomsg header = OfLink(question.link);
+  header.ifi_family = PF_BRIDGE;
+  return {RTM_GETNEIGH, NLM_F_DUMP, header};
+}
+
 Message Write(const AllFdbEntries&) {
   ndmsg header = {};
   header.ndm_family = PF_BRIDGE;
@@ -468,7 +481,9 @@ std::string Describe(const Question& question) {
   struct {
     std::string operator()(const AllLinks&) { return "list links"; }
     std::string operator()(const LinkNamed& q) { return "find link " + q.name; }
+    std::string operator()(const LinksOfKind& q) { return "list links of the kind " + q.kind; }
     std::string operator()(const AllFdbEntries&) { return "list forwarding entries"; }
+    std::string operator()(const FdbEntriesOf&) { return "list forwarding entries of a link"; }
     std::string operator()(const AllAddresses&) { return "list addresses"; }
     std::string operator()(const AllProxyNeighbours&) { return "list proxy neighbours"; }
   } describe;

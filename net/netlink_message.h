@@ -20,11 +20,18 @@ struct AllLinks {};
 struct LinkNamed {
   std::string name;
 };
+struct LinksOfKind {
+  std::string kind;
+};
 struct AllFdbEntries {};
+struct FdbEntriesOf {
+  int link = 0;
+};
 struct AllAddresses {};
 struct AllProxyNeighbours {};
 /// A query to the kernel.
-using Question = std::variant<AllLinks, LinkNamed, AllFdbEntries, AllAddresses, AllProxyNeighbours>;
+using Question = std::variant<AllLinks, LinkNamed, LinksOfKind, AllFdbEntries, FdbEntriesOf,
+                              AllAddresses, AllProxyNeighbours>;
 
 MessageHandle ToMessage(const Question& question);
 MessageHandle ToMessage(const Change& change);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/vxlan_mesh.h"
 
+#include <algorithm>
+
 #include "net/netlink.h"
 #include "net/node_link.h"
 
@@ -15,6 +17,21 @@ Result<Kernel> VxlanMesh::ReadLinks() const {
 Result<Kernel> VxlanMesh::Read() const {
   Kernel kernel = TRY(ReadLinks());
   kernel.entries = TRY(TRY(Netlink::Open()).FdbEntries());
+  return kernel;
+}
+
+Result<Kernel> VxlanMesh::ReadNic() const {
+  Kernel kernel;
+  kernel.links = TRY(TRY(Netlink::Open()).FindLinks({settings_.nic}));
+  return kernel;
+}
+
+Result<Kernel> VxlanMesh::ReadMesh(Vni vni) const {
+  Netlink netlink = TRY(Netlink::Open());
+  Kernel kernel;
+  kernel.links = TRY(netlink.FindLinks({settings_.nic, BridgeName(vni), VxlanName(vni)}));
+  const auto device = std::ranges::find(kernel.links, VxlanName(vni), &Link::name);
+  if (device != kernel.links.end()) kernel.entries = TRY(netlink.FdbEntries(device->index));
   return kernel;
 }
 

@@ -28,6 +28,10 @@ class VxlanMesh {
   Result<Kernel> Read() const;
   /// Without the forwarding entries, which take most of the time. Not for Keep().
   Result<Kernel> ReadLinks() const;
+  /// Reads only the link NODE_MESH_NIC, which suffices for MeshMtu().
+  Result<Kernel> ReadNic() const;
+  /// Also reads this one mesh. That suffices for a Keep() of that mesh alone.
+  Result<Kernel> ReadMesh(Vni vni) const;
   /// Read `kernel` before `wanted`, so that a mesh that is created meanwhile is not removed.
   Result<Outcome> Keep(const WantedMeshes& wanted, const Kernel& kernel) const;
 

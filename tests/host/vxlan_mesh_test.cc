@@ -239,3 +239,21 @@ TEST_CASE("Netlink: one end of a pair is in the namespace of a process, and ends
     ::close(ready[1]);
   });
 }
+
+TEST_CASE("VxlanMesh: one mesh is read and repaired without the others", "[host][mesh]") {
+  WithNewNetlink([](Netlink& netlink) {
+    REQUIRE(Keep({.networks = Networks(3), .peers = Peers(2)}).errors.empty());
+    const VxlanMesh mesh = OurMesh();
+    const WantedMeshes one{.networks = Networks(1), .peers = Peers(3), .all = false};
+    const Vni vni = one.networks.begin()->first;
+    const Kernel kernel = mesh.ReadMesh(vni).value();
+    CHECK(kernel.links.size() == 3);
+    CHECK(kernel.entries.size() == 2);
+    CHECK(mesh.Keep(one, kernel).value().changed == 1);
+    CHECK(mesh.Keep(one, mesh.ReadMesh(vni).value()).value().changed == 0);
+    CHECK(Flooded(netlink, VxlanName(vni)) == Peers(3));
+    CHECK(netlink.LinksOf("vxlan").value().size() == 3);
+    CHECK(netlink.LinksOf("unknown").value().empty());
+    CHECK(MeshMtu(mesh.settings(), mesh.ReadMesh(vni + 1).value()) == 1450);
+  });
+}

@@ -122,15 +122,28 @@ auto NicFactsOf(const store::Picture& rows, const InstanceId& id, const NodeId& 
   return facts;
 }
 
+/// Whether an instance on `node` is in one of these networks.
+bool HasGuestsOn(const NodeId& node, const store::Picture& rows, const std::set<NetworkId>& among) {
+  if (among.empty()) return false;
+  return std::ranges::any_of(rows.List({.node = node}), [&among](const Instance* instance) {
+    return std::ranges::any_of(instance->interfaces,
+                               [&](const Interface& one) { return among.contains(one.network); });
+  });
+}
+
 /// Whether an instance on `node` is in a network whose row has changed.
 bool HasChangedNetworkOn(const NodeId& node, const store::Picture& before,
                          const store::Picture& after) {
   const auto ids = after.networks.ChangedSince(before.networks);
-  const std::set<NetworkId> changed(ids.begin(), ids.end());
-  return std::ranges::any_of(after.List({.node = node}), [&changed](const Instance* instance) {
-    return std::ranges::any_of(instance->interfaces,
-                               [&](const Interface& one) { return changed.contains(one.network); });
-  });
+  return HasGuestsOn(node, after, {ids.begin(), ids.end()});
+}
+
+bool HasLanGuestsOn(const NodeId& node, const store::Picture& rows) {
+  std::set<NetworkId> lans;
+  for (const auto& [id, network] : rows.networks) {
+    if (network->lan) lans.insert(id);
+  }
+  return HasGuestsOn(node, rows, lans);
 }
 
 /// Members fall silent so long before the grace period ends: the clocks of two nodes may differ,
@@ -232,11 +245,13 @@ Result<void> MeshKeeper::RestoreFilters() {
   return guarded;
 }
 
-// The links are read before the rows, for the reason given at RowsFor().
+// The taps are read before the rows, for the reason given at RowsFor().
 Result<void> MeshKeeper::KeepOnlyNics() {
   const auto present = TRY(nics_.Read());
-  const net::Kernel kernel = TRY(mesh_.ReadLinks());
-  const auto wanted = TRY(Nics(*TRY(rows_.Fresh()), kernel));
+  const store::FreshRows rows = TRY(rows_.Fresh());
+  const net::Kernel kernel =
+      TRY(HasLanGuestsOn(self_, *rows) ? mesh_.ReadLinks() : mesh_.ReadNic());
+  const auto wanted = TRY(Nics(*rows, kernel));
   ReportLanProblem(FindLanProblem(wanted, kernel));
   return nics_.Keep(wanted, present);
 }
@@ -383,7 +398,9 @@ Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interf
   // An instance may start before the first pass has made the link and its rules.
   if (encrypted && encrypted_.Read()->stage < net::Encryption::kSending)
     (void)encryption_.Keep(*rows, current, *cluster_());
-  const net::Kernel kernel = TRY(mesh_.Read());
+  // Without current rows, the other meshes tell who the peers are.
+  const net::Kernel kernel =
+      TRY(current && !network.lan ? mesh_.ReadMesh(network.vni) : mesh_.Read());
   const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
   if (!network.lan) {
     const net::WantedMeshes wanted{.networks = {{network.vni, network.uuid}},
