@@ -21,6 +21,7 @@
 #include "node/cli/verbs/tag_selection.h"
 #include "node/client/login_file.h"
 #include "node/client/settings.h"
+#include "node/types/endpoints/instances.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
@@ -128,9 +129,14 @@ Result<int> RunForTag(ApiClient& client, const Verb& verb, Arguments arguments) 
       tally.Add(target.label, tl::unexpected(answer.error()));
     }
   }
+  client.ShareWait();
   const auto finish = [&](std::string& answer) -> Result<int> {
     const Call::Wait wait = verb.calls.front().wait;
-    if (wait != nullptr && client.patience().count() > 0) TRY(wait(client, answer));
+    if (wait != nullptr && client.patience().count() > 0) {
+      // The shared wait may be over, so the first look must not be at an old response.
+      answer = TRY(client.CallForText(endpoints::kGetInstance, {Text(arguments, key)}, nullptr));
+      TRY(wait(client, answer));
+    }
     if (verb.follow != nullptr) TRY(verb.follow(client, arguments, answer));
     return 0;
   };

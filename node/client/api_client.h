@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -146,6 +147,12 @@ class ApiClient {
   const Settings& settings() const { return settings_; }
   const Listener& listener() const { return listener_; }
   std::chrono::seconds patience() const { return settings_.patience; }
+  /// From now on, all waits count from this moment, because their operations run side by side.
+  void ShareWait() { shared_wait_ = std::chrono::steady_clock::now(); }
+  /// Returns the moment from which a wait that begins now counts.
+  std::chrono::steady_clock::time_point waiting_since() const {
+    return shared_wait_.value_or(std::chrono::steady_clock::now());
+  }
 
  private:
   /// How far a Fetch() has come.
@@ -176,6 +183,7 @@ class ApiClient {
   Settings settings_;  ///< its `url` is that of the present node
   Listener listener_;
   std::string acting_;
+  std::optional<std::chrono::steady_clock::time_point> shared_wait_;
   HttpClient http_;
   std::set<std::string> warned_;
   std::set<std::string> looked_up_;  ///< by NameForeignOwner()

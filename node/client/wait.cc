@@ -8,7 +8,7 @@ namespace sf::client {
 
 Result<void> WaitUntil(const ApiClient& client, const Look& look) {
   using namespace std::chrono_literals;
-  const auto waited = [began = std::chrono::steady_clock::now()] {
+  const auto waited = [began = client.waiting_since()] {
     return std::chrono::steady_clock::now() - began;
   };
   for (;;) {

@@ -8,6 +8,7 @@
 #include "node/base/text.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/namespaces.h"
 
 namespace sf::cli {
 namespace {
@@ -60,6 +61,10 @@ Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
   const bool with_children = Has(given, "children");
   const auto tagged = TRY(ListTagged(client, tag, with_children));
   if (tagged.empty()) {
+    const auto space = client.Call(endpoints::kGetNamespace, {client.name_space()});
+    // A script may take "not found" for "nothing to do", which must not hide a mistyped namespace.
+    if (!space && space.error().code == Code::kNotFound)
+      return Fail(Code::kInvalid, "{}", space.error().message);
     const bool is_in_children = !with_children && !TRY(ListTagged(client, tag, true)).empty();
     return Fail(Code::kNotFound, "no instance in namespace {}{} has the tag '{}'{}",
                 client.name_space(), with_children ? " or its children" : "", tag,

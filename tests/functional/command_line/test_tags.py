@@ -105,6 +105,8 @@ class Tags(SfTest):
             self.fails(USAGE, "instance", verb, "a", "--tag", "lesson4")
             self.fails(USAGE, "instance", verb, "a", "--children")
         self.fails(NOT_FOUND, "instance", "poweroff", "--tag", "lesson4", client=self.admin)
+        self.assertIn("namespace typo not found",
+                      self.fails(USAGE, "instance", "stop", "--tag", "x", "--namespace", "typo", client=self.admin))
         self.sf("instance", "tag", f"{ann.namespace}/hers", "only")
         self.assertIn("add --children", self.fails(NOT_FOUND, "instance", "poweroff", "--tag", "only"))
         self.assertEqual(everything, self.powered_on())

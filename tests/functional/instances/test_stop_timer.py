@@ -5,7 +5,7 @@ import time
 
 from support.case import guest
 from support.cluster import BOOT, cluster, slow, wait_for
-from support.sf_program import SfTest
+from support.sf_program import NOT_READY, SfTest
 from support.stop_times import SECONDS_AFTER_OUTAGE, SHUTDOWN_SECONDS, QuickNode, make_overdue
 
 ASKED = "instance asked to shut down, because its stop time has come"
@@ -84,6 +84,13 @@ class StopTimer(SfTest):
             done = self.run_sf("run", "--memory", "128", *flags, tiny, "true", SHAKENFIST_ASYNC="block")
             self.assertEqual((0, warns), (done.returncode, "will be stopped in 1 h" in done.stderr), done.stderr)
         self.sf("instance", "delete-all", "--confirm")
+
+    @slow
+    def test_a_stop_by_tag_waits_once_for_all_deaf_guests(self) -> None:
+        for name in "abc":
+            self.create(name, self.empty, metadata={"tags": ["deaf"]})
+        done = self.run_sf("instance", "stop", "--tag", "deaf")  # Three waits of a minute would exceed its deadline.
+        self.assertEqual((NOT_READY, 3), (done.returncode, done.stderr.count("is still on after 60 s")), done.stderr)
 
     @slow
     def test_an_outage_stops_nothing_and_gives_more_time(self) -> None:
