@@ -29,6 +29,7 @@ sf_library(sf_control
   instances/key_removal.cc
   instances/password.cc
   instances/scheduler.cc
+  instances/refused_start.cc
   instances/successor.cc
   instances/tags.cc
   instances/upgrade_check.cc

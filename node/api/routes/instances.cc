@@ -12,6 +12,7 @@
 #include "node/control/instances/instance_change.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/lifetime.h"
+#include "node/control/instances/refused_start.h"
 #include "node/control/instances/tags.h"
 #include "node/control/networks/interfaces.h"
 #include "node/store/features.h"
@@ -165,7 +166,10 @@ Answer ChangePower(Context& api, const Call& call) {
         "instance {} has had a kernel panic, so it will not obey; reset it or power it off",
         instance.spec.name));
   }
-  return Respond(call, api.local.ChangePower(instance, power));
+  auto done = api.local.ChangePower(instance, power);
+  if (!done && power.wanted == 1)
+    done.error() = control::AdviseOnRefusedStart(api.control, instance, done.error());
+  return Respond(call, std::move(done));
 }
 
 Answer ReadConsole(Context& api, const Call& call, const ConsoleQuery& query) {

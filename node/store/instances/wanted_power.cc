@@ -1,33 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records whether an instance should run. The transaction of a start claims what the guest needs.
-#include <fmt/format.h>
-
-#include <utility>
-
-#include "node/base/reference.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/stop_times.h"
-#include "node/types/error.h"
 
 namespace sf::store {
-namespace {
-
-/// Its disks are local, so the instance cannot start on another node as it is. With --keep, a later
-/// move takes a new snapshot, and the restore takes the newest.
-tl::unexpected<Error> SuggestMove(Error full, const Instance& instance) {
-  if (full.code != Code::kNoCapacity || !instance.releases_capacity)
-    return tl::unexpected(std::move(full));
-  full.message += fmt::format(
-      "; stop another instance there, or move this one by taking a snapshot and restoring it: "
-      "sf instance snapshot {0} move --keep 1 && sf instance restore {0}{1}",
-      ReferenceTo(instance.spec.name_space.value, instance.spec.name),
-      instance.spec.placed_on ? " -p OTHER_NODE" : "");
-  return WithShortage(Shortage::kCapacity, Because(Reason::kNoRoom, tl::unexpected(full)));
-}
-
-}  // namespace
 
 Result<void> InstanceStore::WantPowerOn(const InstanceId& id) {
   const NamespaceId owner = TRY(Find(id)).spec.name_space;
@@ -45,9 +23,7 @@ Result<void> InstanceStore::WantPowerOn(const InstanceId& id) {
       TRY(CheckLimits(session, owner, rules.limits,
                       {{"cpus", spec.cpus}, {"memory", spec.memory_mb}}));
       const Capacity needs{spec.cpus, spec.memory_mb + was.memory_surcharge_mb};
-      const auto claimed =
-          ClaimCapacity(session, was.node, needs, /*has_place=*/was.releases_capacity);
-      if (!claimed) return SuggestMove(claimed.error(), was);
+      TRY(ClaimCapacity(session, was.node, needs, /*has_place=*/was.releases_capacity));
     }
     if (CanBeRevived(was)) TRY(ChangeState(session, id, Transition::kRevive));
 

@@ -68,6 +68,7 @@ class TakingTurns(InBrowser, NodeTest):
         self.act_on_lesson("Start")
         browser.wait_text("Start: 2 failed")
         browser.wait_text("not enough capacity on node turns")
+        browser.wait_text("a move by snapshot would not help")
         browser.click("Close")
 
         self.change_user(morning[0])
