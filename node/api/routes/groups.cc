@@ -125,8 +125,8 @@ Result<PortView> Publish(Context& api, const Call& call, const PublishRequest& r
 
 Result<PortView> Restrict(Context& api, const Call& call, const PortCreate& request) {
   const Group group = TRY(Resolve(api, call));
-  return PublishAndDescribe(api, call, group,
-                            TRY(control::ToChangeOfPort(request, group.published)));
+  const PortSpec port = TRY(control::ToPortSpec(request, ""));
+  return PublishAndDescribe(api, call, group, control::KeepOmitted(port, request, group.published));
 }
 
 Result<void> Unpublish(Context& api, const Call& call) {

@@ -81,11 +81,6 @@ PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
   return port;
 }
 
-Result<PortSpec> ToChangeOfPort(const PortCreate& request,
-                                const std::vector<PublishedPort>& present) {
-  return KeepOmitted(TRY(ToPortSpec(request, "")), request, present);
-}
-
 void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,
                    std::vector<std::string>& warnings) {
   for (const InterfaceSpec& nic : interfaces) {

@@ -19,9 +19,6 @@ Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
 /// If `port` is among `present`, it keeps the fields that its `request` omits.
 PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
                      const std::vector<PublishedPort>& present);
-/// Parses the request, and then does the same.
-Result<PortSpec> ToChangeOfPort(const PortCreate& request,
-                                const std::vector<PublishedPort>& present);
 
 /// Warns of each list of sources that admits more clients than its owner may expect, or that
 /// another way into the same guest bypasses.
