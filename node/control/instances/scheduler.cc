@@ -81,8 +81,8 @@ std::int64_t MemoryOn(const NodeRecord& node, const Instance& wanted) {
   return memory_mb + (wanted.spec.devices.empty() ? 0 : node.hardware.SurchargeFor(memory_mb));
 }
 
-/// Returns the capacity that is not available to `wanted`. One that is created released takes no
-/// CPUs or memory yet, but must be able to start on that node some day.
+/// Returns the capacity that is not available to `wanted`. An instance that is created off under
+/// stop-after claims no CPUs or memory yet, but must fit on that node when it is empty.
 Capacity InTheWayOf(const Instance& wanted, const NodeRecord& node) {
   return ClaimsCpus(wanted) ? node.used : Capacity{.disk_gb = node.used.disk_gb};
 }

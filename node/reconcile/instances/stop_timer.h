@@ -20,7 +20,7 @@ namespace sf::reconcile {
 /// guests to shut down, and after kShutdownTime it has them powered off. Every step reads the row
 /// first, so a start ends all this, and so does an outage of the database.
 ///
-/// Nobody can extend a stop time while the database or this node is down. So the first heartbeat
+/// Users cannot extend a stop time while the database or this node is down. So the first heartbeat
 /// after that gives overdue instances kTimeAfterOutage.
 ///
 /// Thread: the worker that writes the heartbeats.
