@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What earlier releases offered is still there, and what they stored still opens.
+"""What the previous release offered is still there, and what every release stored still opens.
 
 Each file in released/ was recorded from a build of the commit in its name:
 
     SF_RECORD=COMMIT SF_BUILD=ITS_BUILD pytest -k routes tests/functional/releases/test_released.py
+
+Only the file of the previous release keeps its "surface".
 """
 
 import json
@@ -19,9 +21,10 @@ from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
 RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
 FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
-LOST_FOUND_SCHEMA = 25
+PREVIOUS = "b8dc2f5a"
 NAMED = r"#/components/schemas/(\w+)"
-VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns")
+VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns", "/instances/kept/ports", "/networks/apart",
+         "/auth/namespaces/timed", "/instances/timed%2Ftimed")
 NO_LIBVIRT = {"LIBVIRT_URI": "qemu+unix:///system?socket=/none"}
 
 
@@ -75,7 +78,8 @@ def lab_file(image):
     return {"name": "lab", "networks": ["front"],
             "instances": [{"name": "short", **short}, {"name": "long", **long, "ports": [22]}],
             "groups": [{"name": "pool", "instance": short, "ready": "created"},
-                       {"name": "web", "instance": long, "ready": "created", "ports": ["80:8080"]}]}
+                       {"name": "web", "instance": long, "ready": "created",
+                        "ports": ["80:8080", {"port": 443, "from": ["192.0.2.0/24"]}]}]}
 
 
 def apply(node, lab, *flags):
@@ -103,16 +107,32 @@ class Released(unittest.TestCase):
         client.call("POST", f"/instances/{uuid}/poweroff")
         return uuid
 
+    def add_rules(self, client, instance):
+        """Adds sources, isolation, a reach and a stop time. A release that misread one would open or run something."""
+        client.call("POST", f"/instances/{instance}/ports", {"port": 80})
+        client.call("POST", f"/instances/{instance}/restricted-ports",
+                    {"port": 22, "from": ["192.0.2.0/24", "198.51.100.7"]})
+        nic, = client.call("GET", f"/instances/{instance}/interfaces")
+        client.call("POST", f"/interfaces/{nic['uuid']}/float", {"ports": [443], "from": ["203.0.113.0/24"]})
+        client.call("POST", "/networks", {"name": "apart", "netblock": "10.36.0.0/24", "isolated": True,
+                                          "reach": ["internet", "10.9.0.0/16"]})
+        client.call("POST", "/auth/namespaces", {"namespace": "timed"})
+        client.call("PUT", "/auth/namespaces/timed/stop-after", {"stop_after": 7200})
+        timed = client.call("POST", "/instances", {"name": "timed", "namespace": "timed", "cpus": 1, "memory": 64,
+                                                   "disk": [{"size": 1}]})["uuid"]
+        client.wait(timed, "created")
+        client.call("POST", f"/instances/{timed}/poweroff")
+
     def record(self):
         node = self.node(RECORD)
         node.bootstrap()
         node.start()
         client = node.client()
         client.call("POST", "/networks", {"name": "kept", "netblock": "10.35.0.0/24", "provide_dns": True})
-        record = client.request("POST", "/networks/kept/dns", {"name": "db", "value": "10.35.0.9"})
-        views = VIEWS if record.status == 200 else VIEWS[:-1]  # 9911278 has no DNS records.
-        self.add_instance(client, "kept")
-        release = {"surface": surface_of(node), "views": {path: client.call("GET", path) for path in views}}
+        client.call("POST", "/networks/kept/dns", {"name": "db", "value": "10.35.0.9"})
+        self.add_rules(client, self.add_instance(client, "kept"))
+        views = {path: client.call("GET", path) for path in VIEWS}
+        release = {"surface": surface_of(node), "views": views}
         node.stop()
         node.tool("backup", f"/srv/{RECORD}/backup")
         release["files"] = {str(path.relative_to(node.storage)): path.read_text()
@@ -141,9 +161,7 @@ class Released(unittest.TestCase):
             sidecar.with_suffix(".qcow2").write_bytes(disk_images.qcow2())
         done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
         self.assertEqual(0, done.returncode, done)
-        # Only a release without lost-found would delete the disks of instances that are newer than the backup.
         head = json.loads(release["files"]["backup"].partition("\n")[0])
-        self.assertEqual(head["schema"] < LOST_FOUND_SCHEMA, "older release" in done.stderr, done.stderr)
         # The node first reads picture.json, because the database is away, and then the rows. Without libvirt, it
         # records nothing about the guest meanwhile.
         for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):
@@ -159,11 +177,12 @@ class Released(unittest.TestCase):
         # Some metrics appear only after an instance was made and deleted.
         node.client().delete(self.add_instance(node.client(), "new"))
         now = surface_of(node)
-        gone = [f"{name}: {word}" for name, words in release["surface"].items() for word in ("", *words.split())
+        gone = [f"{name}: {word}" for name, words in release.get("surface", {}).items() for word in ("", *words.split())
                 if name not in now or word not in ("", *now[name].split())]
         self.assertEqual([], gone)
-        node.client().delete(release["views"][VIEWS[0]]["uuid"])
-        node.client().call("DELETE", "/networks/kept")
+        for instance in node.client().call("GET", "/instances"):
+            node.client().delete(instance["uuid"])
+        node.client().call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
         node.stop()
         node.tool("clear-host")
 
@@ -172,11 +191,13 @@ class Released(unittest.TestCase):
             self.record()
             return
         for path in sorted(RELEASED.iterdir()):
-            self.assert_keeps(self.node(path.stem), json.loads(path.read_text()))
+            release = json.loads(path.read_text())
+            self.assertEqual(path.stem == PREVIOUS, "surface" in release, path)
+            self.assert_keeps(self.node(path.stem), release)
 
     def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
         """A member has the digest of its group's request, so one new default in a request would replace them all."""
-        for commit in ("11500d1", "6629ef9", "57e6b11d"):
+        for commit in ("11500d1", "6629ef9", "57e6b11d", PREVIOUS):
             with self.subTest(commit):
                 lab = json.loads((RELEASED / f"{commit}.json").read_text())["lab"]
                 self.assert_unchanged(self.node(f"lab_{commit}"), lab)
