@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "At -O3 g++ 12 takes parts of strings for uninitialised.")
-project(shakenfist VERSION 0.6.0 LANGUAGES CXX
+project(shakenfist VERSION 0.7.0 LANGUAGES CXX
         DESCRIPTION "A deliberately minimal cloud: one daemon, libvirt, VXLAN and MySQL")
 include(node/package/version.cmake)
 

@@ -117,19 +117,9 @@ bool LostQemu() {
          (error->code == VIR_ERR_SYSTEM_ERROR || error->code == VIR_ERR_OPERATION_FAILED);
 }
 
-/// With an older domain.xml, a guest can suspend itself to RAM. It then ignores its power button.
-Result<void> WakeIfSuspended(virDomainPtr domain, const InstanceId& id) {
-  int state = 0;
-  if (virDomainGetState(domain, &state, nullptr, 0) < 0 || state != VIR_DOMAIN_PMSUSPENDED ||
-      virDomainPMWakeup(domain, 0) == 0)
-    return {};
-  return LibvirtFailure("instance {} is suspended, and could not be woken", id);
-}
-
 Result<void> Change(LibvirtLink& link, const InstanceId& id, const PowerChange& change) {
   const auto work = [id, change](virDomainPtr domain) -> Result<void> {
     const Power power = TRY(StateOf(domain)).power;
-    if (power == Power::kOn && !change.ends_qemu) TRY(WakeIfSuspended(domain, id));
     if (std::ranges::count(change.done, power) > 0) return {};
     if (std::ranges::count(change.from, power) == 0) {
       return Fail(Code::kConflict, "instance {} is {}: it cannot be {}", id, ToString(power),
@@ -358,21 +348,6 @@ Result<void> Hypervisor::Plug(const InstanceId& id, const std::string& mac,
       if (!attached && virDomainIsActive(domain) != 0) return attached;
     }
     return Attach(domain, mac, xml, /*running=*/false);
-  });
-}
-
-Result<void> Hypervisor::AddCpuShares(const InstanceId& id, int shares) {
-  return link_->CallOnDomain(id, [id, shares](virDomainPtr domain) -> Result<void> {
-    if (virDomainIsActive(domain) == 0) return {};
-    const TextHandle xml(virDomainGetXMLDesc(domain, /*flags=*/0));
-    if (!xml) return LibvirtFailure("description of instance {}", id);
-    if (CpuSharesIn(xml.get()) != 0) return {};
-    virTypedParameter wanted = {VIR_DOMAIN_SCHEDULER_CPU_SHARES,
-                                VIR_TYPED_PARAM_ULLONG,
-                                {.ul = static_cast<unsigned long long>(shares)}};
-    if (virDomainSetSchedulerParametersFlags(domain, &wanted, 1, VIR_DOMAIN_AFFECT_LIVE) < 0)
-      return LibvirtFailure("cannot set the CPU shares of instance {}", id);
-    return {};
   });
 }
 

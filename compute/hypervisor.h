@@ -106,9 +106,6 @@ class Hypervisor {
   /// nothing if the domain has a NIC with this MAC address.
   Result<void> Plug(const InstanceId& id, const std::string& mac, const std::string& xml);
 
-  /// Gives a running domain these shares until it stops. Does nothing if it has shares, or is off.
-  Result<void> AddCpuShares(const InstanceId& id, int shares);
-
   /// The content of the screen as a PNG. kConflict if the domain is off.
   Result<std::string> Screenshot(const InstanceId& id);
   /// Sets a new password for the screen, with which viewers can connect for this time. Connected

@@ -136,20 +136,17 @@ std::string EncodeItem(const MarkItem& marks) {
 bool DecodeItem(std::string_view payload, Identity& out) {
   Identity i;
   const bool good = Fields(payload, [&i](std::span<const msgpack::object> fields) {
-    return GetFirst(fields, i.version, i.api_port, i.mesh_ip, i.zone) &&
-           (fields.size() == 4 || Get(fields[4], i.api_tls));  // Older nodes do not send it.
+    return GetFirst(fields, i.version, i.api_port, i.mesh_ip, i.zone, i.api_tls);
   });
   return Accept(good, i, out);
 }
 
 bool DecodeItem(std::string_view payload, Capacity& out) {
-  Capacity c{.limit = {}, .used = {}, .instances = kNotSaid};
+  Capacity c;
   std::int64_t load = 0;
   const bool good = Fields(payload, [&](std::span<const msgpack::object> fields) {
     return GetFirst(fields, c.limit.cpus, c.limit.memory_mb, c.limit.disk_gb, c.used.cpus,
-                    c.used.memory_mb, c.used.disk_gb, load) &&
-           (fields.size() == 7 || Get(fields[7], c.instances)) &&
-           (fields.size() <= 8 || Get(fields[8], c.can_build));
+                    c.used.memory_mb, c.used.disk_gb, load, c.instances, c.can_build);
   });
   return Accept(good, c, out);
 }
@@ -157,8 +154,8 @@ bool DecodeItem(std::string_view payload, Capacity& out) {
 bool DecodeItem(std::string_view payload, Role& out) {
   Role role;
   const bool good = Fields(payload, [&role](std::span<const msgpack::object> fields) {
-    return GetFirst(fields, role.highest.term, role.highest.holder.value, role.ready) &&
-           (fields.size() == 3 || Get(fields[3], role.failed_term));  // Older nodes do not send it.
+    return GetFirst(fields, role.highest.term, role.highest.holder.value, role.ready,
+                    role.failed_term);
   });
   // Other nodes must be able to claim a higher term.
   return Accept(good && role.highest.term <= kMaxTerm, role, out);

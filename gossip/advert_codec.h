@@ -20,13 +20,8 @@ constexpr std::uint32_t kIdentityKey = 1;
 constexpr std::uint32_t kCapacityKey = 2;
 constexpr std::uint32_t kRoleKey = 3;
 constexpr std::uint32_t kImagesKey = 4;
-/// An older node announces each of its instances under one of these keys, not their number.
-constexpr std::uint32_t kFirstInstanceKey = 0x10000;
-constexpr std::uint32_t kLastInstanceKey = 0x1ffff;
 
 using MarkItem = std::vector<std::uint32_t>;  ///< marks of images
-/// The number of instances in the announced capacity of such a node.
-constexpr std::int64_t kNotSaid = -1;
 
 std::string EncodeItem(const Identity& identity);
 std::string EncodeItem(const Capacity& capacity);

@@ -11,10 +11,9 @@ namespace sf::gossip {
 bool Directory::On(const Event& event) {
   const NodeId& node = event.said.name;
   if (event.kind == Event::Kind::kForgotten) return Forget(node);
-  const auto parts = parts_.find(node);
+  const auto known = boots_.find(node);
   // After a restart, the node has not announced anything yet.
-  const bool forgot =
-      parts != parts_.end() && parts->second.boot != event.said.boot && Forget(node);
+  const bool forgot = known != boots_.end() && known->second != event.said.boot && Forget(node);
   if (event.kind != Event::Kind::kAnnounced) return forgot;
   return Take(node, event.said.boot, event.item) || forgot;
 }
@@ -25,14 +24,13 @@ const Advert* Directory::Find(const NodeId& node) const {
 }
 
 bool Directory::Forget(const NodeId& node) {
-  parts_.erase(node);
+  boots_.erase(node);
   return adverts_.erase(node) != 0;
 }
 
 bool Directory::Take(const NodeId& owner, BootId boot, const Item& item) {
   Advert& advert = adverts_[owner];
-  Parts& parts = parts_[owner];
-  parts.boot = boot;
+  boots_[owner] = boot;
   const auto take = [&](auto& part) {
     if (item.payload.empty()) part = {};
     return item.payload.empty() || DecodeItem(item.payload, part);
@@ -43,7 +41,6 @@ bool Directory::Take(const NodeId& owner, BootId boot, const Item& item) {
     good = take(advert.identity);
   } else if (item.key == kCapacityKey) {
     good = take(advert.capacity);
-    parts.counts = advert.capacity.instances >= 0;
   } else if (item.key == kRoleKey) {
     good = take(advert.role);
     if (advert.role.highest.term > highest_.term) highest_ = advert.role.highest;
@@ -51,17 +48,8 @@ bool Directory::Take(const NodeId& owner, BootId boot, const Item& item) {
     MarkItem marks;
     good = take(marks);
     if (good) advert.images = {marks.begin(), marks.end()};
-  } else if (item.key >= kFirstInstanceKey && item.key <= kLastInstanceKey) {
-    if (item.payload.empty()) {
-      parts.instances.erase(item.key);
-    } else {
-      parts.instances.insert(item.key);
-    }
   } else {
     known = false;  // from a newer node
-  }
-  if (!parts.counts) {
-    advert.capacity.instances = static_cast<std::int64_t>(parts.instances.size());
   }
   if (!good) ++malformed_;
   return known && good;

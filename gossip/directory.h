@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 
 #include "gossip/advert.h"
 #include "gossip/event.h"
@@ -28,17 +27,11 @@ class Directory {
   std::uint64_t malformed() const { return malformed_; }
 
  private:
-  struct Parts {
-    BootId boot = 0;
-    bool counts = false;                ///< it announces the number of its instances
-    std::set<std::uint32_t> instances;  ///< keys of those that an older node announces
-  };
-
   bool Take(const NodeId& owner, BootId boot, const Item& item);
   bool Forget(const NodeId& node);
 
   std::map<NodeId, Advert> adverts_;
-  std::map<NodeId, Parts> parts_;
+  std::map<NodeId, BootId> boots_;
   Tenure highest_;
   std::uint64_t malformed_ = 0;
 };

@@ -104,18 +104,16 @@ Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Sender
 }
 
 Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
-                                        bool wanted, bool mixed_releases) {
+                                        bool wanted) {
   const std::string table = ConnectionsTable(settings_.cluster_id);
   const bool exists = tables.contains("bridge " + table);
   if (exists && !wanted) TRY(nftables.Run("delete table bridge " + table));
   if (!wanted) return {};
   const json families = json::array(
       {InFamily(/*ipv6=*/false, {{"suffix", ""}}), InFamily(/*ipv6=*/true, {{"suffix", "6"}})});
-  const std::string rules =
-      TRY(templates_.Render("connections.nft", {{"connections_table", table},
-                                                {"families", families},
-                                                {"mixed_releases", mixed_releases},
-                                                {"gateway_mac", GatewayMacText()}}));
+  const std::string rules = TRY(templates_.Render(
+      "connections.nft",
+      {{"connections_table", table}, {"families", families}, {"gateway_mac", GatewayMacText()}}));
   if (exists && rules == connection_rules_) return {};
   TRY(nftables.Run(rules));
   connection_rules_ = rules;
@@ -137,8 +135,7 @@ Result<void> HostGuard::KeepAll(const Senders& senders) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = HostTable(settings_.cluster_id);
   std::set<std::string> ours = TRY(nftables.Tables());
-  log::IfFailed("noting the connections of guests",
-                KeepConnections(nftables, ours, !vnis.empty(), senders.mixed_releases));
+  log::IfFailed("noting the connections of guests", KeepConnections(nftables, ours, !vnis.empty()));
   std::erase_if(ours, [&](const std::string& name) { return !name.ends_with(' ' + table); });
   if (ours.contains("inet " + table))
     dropped_ = nftables.Packets("inet " + table + " strangers").value_or(dropped());

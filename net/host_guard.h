@@ -27,8 +27,7 @@ class HostGuard {
 
   struct Senders {
     std::set<IpAddress> nodes;
-    std::string tunnel = {};      ///< the only link by which they may come; empty: any
-    bool mixed_releases = false;  ///< The gateways of an older release may lack kGatewayMac.
+    std::string tunnel = {};  ///< the only link by which they may come; empty: any
   };
 
   /// Guards all existing meshes of the cluster, and restores removed rules. Without a mesh and a
@@ -48,8 +47,8 @@ class HostGuard {
  private:
   // These need mutex_.
   Result<void> KeepAll(const Senders& senders);
-  Result<void> KeepConnections(Nftables& nftables, const std::set<std::string>& tables, bool wanted,
-                               bool mixed_releases);
+  Result<void> KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
+                               bool wanted);
   Result<std::string> MeshRules(const std::set<Vni>& vnis, const Senders& senders) const;
 
   const MeshSettings settings_;

@@ -125,18 +125,6 @@ std::vector<std::string> Texts(const std::vector<IpAddress>& addresses) {
   return texts;
 }
 
-/// sf-services needs its own lease file. Copies of earlier releases' templates switch that off.
-std::string WithoutLeaseFileOptions(const std::string& conf) {
-  std::string kept;
-  std::istringstream lines(conf);
-  for (std::string line; std::getline(lines, line);) {
-    const std::string_view option = Trimmed(line);
-    if (!option.starts_with("leasefile-ro") && !option.starts_with("dhcp-leasefile")) kept += line;
-    kept += '\n';
-  }
-  return kept;
-}
-
 }  // namespace
 
 void ListFields(DhcpHost& host, auto field) {
@@ -328,7 +316,6 @@ Result<std::string> DnsmasqConf(const WantedNetwork& network, const std::string&
                        {"hosts_file", hosts_file},
                        {"names_file", names_file}});
   if (!conf) return conf;
-  conf = WithoutLeaseFileOptions(*conf);
   for (const std::string& name : network.reach_names) {
     const std::string set = SetOfName(name);
     *conf += fmt::format("\nnftset=/{}/4#ip#guard#{}{}\n", name, set,

@@ -18,8 +18,6 @@ namespace sf::net {
 namespace {
 
 constexpr std::string_view kStage = "# stage ";
-/// Earlier releases gave the link this address, at which some providers have the host's disk.
-constexpr IpAddress kFormerAddress{0xa9fe0002};  // This is 169.254.0.2.
 /// Peers shake hands every two minutes, at one of the keepalives.
 constexpr std::time_t kHandshakeAge = 200;
 constexpr std::size_t kKeyBytes = 32;
@@ -85,7 +83,6 @@ Result<void> WireGuard::MakeLink() const {
   const Change always[] = {
       SetInet{own.index, IPV4_DEVCONF_RP_FILTER, 2},
       AddAddress{.link = own.index, .address = kDummyAddress, .source = false},
-      RemoveAddress{own.index, kFormerAddress},
       AddRoute{.to = *Netblock::Parse("0.0.0.0/0"), .link = own.index, .table = port()}};
   return netlink.Do(always);
 }

@@ -1,9 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# The frozen schemas are compiled in.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi/frozen_schemas.json)
-file(READ openapi/frozen_schemas.json SF_FROZEN_SCHEMAS)
-configure_file(openapi/frozen_schemas.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/node/api/openapi/frozen_schemas.h @ONLY)
-
 sf_library(sf_api
   api.cc
   body.cc
@@ -56,7 +51,6 @@ sf_library(sf_api
   auth/key_watch.cc
   query_options.cc
   waits.cc)
-target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
   PUBLIC sf_control sf_health sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base
   PRIVATE sf_config sf_templates PkgConfig::SODIUM)

@@ -34,7 +34,7 @@ Api::Api(ApiOptions options)
           if (find_node == kAnyNode) return handler(context, call);
           const NodeId node = TRY(find_node(context, call));
           if (node == context.self) return handler(context, call);
-          return KnownThere(node, TRY(context.forward.To(node, call)));
+          return context.forward.To(node, call);
         });
   }
   const auto& log_ins = context.auth.figures();

@@ -34,7 +34,6 @@ struct ApiOptions {
   Metrics& metrics;
   NodeId self;
   std::string token_secret = {};
-  std::string local_token = {};  ///< of commands on this host; see Auth
   std::string zone = {};
   int login_failures = 30;  ///< see LoginLimit
   ReadClusterKeys keys = {};
@@ -74,7 +73,7 @@ struct CachedReports {
 struct Context : ApiOptions {
   explicit Context(ApiOptions options) : ApiOptions(std::move(options)) {}
 
-  Auth auth{rows, store.namespaces, token_secret, local_token, zone, login_failures};
+  Auth auth{rows, store.namespaces, token_secret, zone, login_failures};
   NodeTokens node_tokens{self, keys};
   Forward forward{node_tokens, cluster, authorities, forwards};
   Delegation delegation{store.database, rows, forward, cluster, https};

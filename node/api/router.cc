@@ -22,7 +22,6 @@
 #include "node/base/uuid.h"
 #include "node/http/message.h"
 #include "node/http/status.h"
-#include "node/types/endpoints/revision.h"
 #include "node/types/error.h"
 
 namespace sf::api {
@@ -164,7 +163,8 @@ bool Router::StreamsBody(const http::Request& request) const {
 
 Result<http::Response> Router::Dispatch(const http::Request& request, Routing& routing) const {
   std::vector<std::string> path = TRY(SplitPath(request.path));
-  if (!path.empty() && path.front() == endpoints::kRevision2) path.erase(path.begin());
+  // The manual of 0.6.0 tells programs to send this prefix, which changes nothing.
+  if (!path.empty() && path.front() == "v2") path.erase(path.begin());
   std::set<std::string_view> allowed;
   for (const auto& [route, segments, handler] : entries_) {
     const bool raw = route.endpoint.form == Form::kBytes;
@@ -221,10 +221,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
 
 Result<Caller> Router::Identify(Access access, const http::Request& request) const {
   if (access == Access::kPublic) return Caller::Anonymous();
-  // `sf-node members` sends the token if it is older than the socket, or cannot use it.
-  if (request.from_root ||
-      (request.path == "/members" && auth_.HasLocalToken(request.Header("Authorization"))))
-    return RootOn(node_tokens_.self());
+  if (request.from_root) return RootOn(node_tokens_.self());
   if (NodeTokens::IsIn(request))
     return node_tokens_.Verify(request, std::chrono::system_clock::now());
   return auth_.Authenticate(request.Header("Authorization"), request.remote_address);

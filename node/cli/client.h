@@ -13,7 +13,6 @@ using client::Elapsed;
 using client::Environment;
 using client::Flags;
 using client::In;
-using client::kAtNewerNode;
 using client::ParseAnswer;
 using client::Settings;
 

@@ -8,10 +8,10 @@
 
 #include "node/base/check.h"
 #include "node/base/host_name.h"
+#include "node/base/release.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/client/local.h"
-#include "node/client/older_nodes.h"
 #include "node/protocols/http_tunnel.h"
 #include "node/protocols/local_api.h"
 #include "node/protocols/web_socket.h"
@@ -20,7 +20,6 @@
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/networks.h"
-#include "node/types/endpoints/revision.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
@@ -54,10 +53,18 @@ bool MayUseProxy(const std::string& url) {
          !url.starts_with("https://localhost:");
 }
 
+/// A job must be able to renew its lease on any node, also in the middle of an upgrade.
+bool IsChange(const endpoints::Operation& endpoint) {
+  return endpoint.method != endpoints::kGet && endpoint.form != endpoints::Form::kRead &&
+         endpoint.id != endpoints::kLogIn.id && endpoint.id != endpoints::kRenewLease.id;
+}
+
 tl::unexpected<Error> TooOld(const std::string& url) {
   return Because(Reason::kUpgradeNeeded,
                  Fail(Code::kConflict,
-                      "{} runs an older release that does not support this; upgrade it", url));
+                      "{0} runs an older release than this sf ({1}), which therefore makes no "
+                      "changes there; get the cluster's own sf from \"Get sf\" at {0}{2}",
+                      url, ThisVersion(), endpoints::kGetWebPage.path));
 }
 
 /// The server's error message. An answer in another format is quoted, with its status.
@@ -66,10 +73,8 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
   if (const auto body = ParseAnswer<ErrorView>(response.body); body && !body->error.is_null()) {
     const std::string message =
         body->error.is_string() ? body->error.get<std::string>() : JsonText(body->error);
-    if (LacksEndpoint(status, message)) return TooOld(url);
-    const Reason reason =
-        body->reason == Reason::kUnset ? ReasonOfOlderNode(status, message) : body->reason;
-    // The API answers this one with 400, which older clients expect.
+    const Reason reason = body->reason == Reason::kUnset ? ReasonOfStatus(status) : body->reason;
+    // The API answers this one with 400, which the original's clients expect.
     const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
     return tl::unexpected(Error{code, message, reason, body->field, body->shortage});
   }
@@ -127,9 +132,7 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
   }
   if (!body.contains(scope)) NameForeignOwner(endpoint, names);
 
-  Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body),
-                options.needs_newer_node};
-  if (NeedsRevision2(body)) call.path = fmt::format("/{}{}", endpoints::kRevision2, call.path);
+  Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body)};
   if (endpoint.repeat == endpoints::Repeat::kWithKey)
     call.idempotency_key =
         options.idempotency_key.empty() ? MakeUuid() : std::string(options.idempotency_key);
@@ -157,11 +160,6 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
 Result<void> ApiClient::Connect() {
   TRY(CallOnce({}));
   return {};
-}
-
-Result<bool> ApiClient::NodeIsOlder() {
-  TRY(Connect());
-  return older_;
 }
 
 Result<void> ApiClient::Append(const std::string& upload, std::uint64_t offset, std::string bytes) {
@@ -290,57 +288,56 @@ void ApiClient::NextNode() {
 Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
   constexpr std::size_t kPatientAttempts = 3;
   const std::size_t nodes = settings_.others.size() + 1;
-  const std::string& key = call.idempotency_key;
-  const bool harmless = call.endpoint == nullptr || call.endpoint->method == endpoints::kGet ||
-                        call.endpoint->repeat == endpoints::Repeat::kSafe;
+  const bool is_repeatable = call.endpoint == nullptr || call.endpoint->method == endpoints::kGet ||
+                             call.endpoint->repeat != endpoints::Repeat::kNever;
   bool arrived = false;
   std::size_t refusals = 0;
+  std::optional<Error> outage;
   untrusted_.reset();
   for (std::size_t attempt = 1;; ++attempt) {
     hurried_ = nodes > 1 && attempt <= nodes;
     auto answer = CallHere(call, arrived);
-    // A 409 that asks for an upgrade is final, because an older node might ignore its rule.
-    if (!answer && lacks_call_ && attempt < nodes) {
-      NextNode();
-      continue;
-    }
-    if (answer || answer.error().code != Code::kUnavailable || nodes == 1) return answer;
-    const bool stays = arrived && !harmless && (key.empty() || (!token_.empty() && !idempotent_));
-    if (!token_.empty() && ++refusals == kPatientAttempts) return answer;
     const bool is_last = attempt == nodes + std::min(nodes, kPatientAttempts);
-    // A node that is off must not hide why the others were of no use.
-    if (is_last && !arrived && untrusted_) return tl::unexpected(*untrusted_);
-    if (stays || is_last) return answer;
+    if (!answer && IsTooOldFor(call)) {
+      if (!outage && attempt == nodes) return answer;
+      // The node that is down may be the upgraded one, so the caller may try again.
+      if (outage && is_last) {
+        outage->message += "; " + answer.error().message;
+        return tl::unexpected(*outage);
+      }
+    } else {
+      if (answer || answer.error().code != Code::kUnavailable || nodes == 1) return answer;
+      if (!token_.empty() && ++refusals == kPatientAttempts) return answer;
+      // A node that is off must not hide why the others were of no use.
+      if (is_last && !arrived && untrusted_) return tl::unexpected(*untrusted_);
+      if (is_last || (arrived && !is_repeatable)) return answer;
+      outage = answer.error();
+    }
     NextNode();
   }
 }
 
+bool ApiClient::IsTooOldFor(const Outgoing& call) const {
+  return !token_.empty() && call.endpoint != nullptr && IsChange(*call.endpoint) &&
+         IsOlderRelease(release_, ThisRelease());
+}
+
 Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
-  lacks_call_ = false;
   const bool fresh = token_.empty();
   if (fresh) TRY(LogIn());
   if (call.endpoint == nullptr) return "";
-  lacks_call_ = call.needs_newer_node && older_;
-  if (lacks_call_) return TooOld(settings_.url);
-  if (arrived && !call.idempotency_key.empty() && !idempotent_)
-    return Fail(Code::kUnavailable,
-                "a node stopped responding and may have created the instance; {} runs an older "
-                "release and cannot check",
-                settings_.url);
+  if (IsTooOldFor(call)) return TooOld(settings_.url);
   auto response = Send(call);
   // A token expires after 15 minutes, and waiting may take longer. But the API also answers 401 for
   // other reasons, so a call is only repeated if its token was not new.
   if (response && response->head.status == 401 && !fresh) {
     TRY(LogIn());
+    if (IsTooOldFor(call)) return TooOld(settings_.url);
     response = Send(call);
   }
   arrived = arrived || http_.WasSent();
   if (!response) return tl::unexpected(response.error());
-  if (response->head.status != 200) {
-    auto refusal = Refusal(settings_.url, *response);
-    lacks_call_ = refusal.value().reason == Reason::kUpgradeNeeded && response->head.status != 409;
-    return refusal;
-  }
+  if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
   // Of these, only a list of events has a warning of its own.
   const std::string_view method = call.endpoint->method;
@@ -365,7 +362,7 @@ Result<void> ApiClient::LogIn() {
   }
   if (response.head.status != 200) {
     auto refusal = Refusal(settings_.url, response);
-    if (refusal.value().reason == Reason::kUpgradeNeeded)
+    if (response.head.status == 405 || refusal.value().message == "path not found")
       refusal.value().message =
           fmt::format("{} is not the URL of the API: path not found", settings_.url);
     // For a login, an unknown namespace is the same as a wrong key.
@@ -384,8 +381,7 @@ Result<void> ApiClient::LogIn() {
     return Fail(Code::kUnavailable, "{} is not a Shaken Fist API: /auth returned no token",
                 settings_.url);
   }
-  idempotent_ = session.idempotency_key;
-  older_ = !session.reasons;
+  release_ = session.release;
   nodes_ = session.nodes;
   if (listener_.logged_in) listener_.logged_in(settings_, {nodes_, AskForAuthorities()});
   return {};

@@ -46,8 +46,6 @@ Request In(const std::string& name_space) {
 }
 
 struct CallOptions {
-  /// A node of release 0.2.0 would misread the call, so it goes to the first one that is newer.
-  bool needs_newer_node = false;
   /// Tells of a "too early" whether the caller waits for that by itself.
   bool (*caller_waits)(const Error&) = nullptr;
   /// This gets the node's own answer, which may have fields that this release does not know.
@@ -55,8 +53,6 @@ struct CallOptions {
   /// A caller that repeats a call gives each attempt the same key. By default, a call has its own.
   std::string_view idempotency_key = {};
 };
-
-inline constexpr CallOptions kAtNewerNode = {.needs_newer_node = true};
 
 struct ClusterNews {
   std::vector<std::string> nodes;  ///< the URLs of those that are up
@@ -76,10 +72,10 @@ struct Listener {
 /// One user's calls to the API. The token is only kept in memory. If it is refused, it is replaced
 /// once. Errors have the server's message, reason and field, and the code kNotFound, kUnauthorized,
 /// kNotReady (406), kUnavailable (no answer, or 502 to 504) or, for all others, kConflict.
-/// A node that lacks the endpoint gives Reason::kUpgradeNeeded.
 ///
 /// If a node does not answer, the next one is asked. A change that may have arrived is repeated
-/// only with an Idempotency-Key that both nodes obey.
+/// only with an Idempotency-Key. A node of an older release gets no changes, because it might
+/// misread them: if there is no other, the error has Reason::kUpgradeNeeded.
 ///
 /// Thread: any one (blocks).
 class ApiClient {
@@ -92,7 +88,6 @@ class ApiClient {
   template <class Request, class Answer>
   auto Call(const endpoints::Endpoint<Request, Answer>& endpoint, const Names& names = {},
             const std::type_identity_t<Request>& request = {}, const CallOptions& options = {}) {
-    // Defaults are left out, because an older node may not know their fields.
     const nlohmann::json body = ToApi(request, Spelling::kShortest);
     return CallWithJson(endpoint, names, body.empty() ? nlohmann::json() : body, options);
   }
@@ -119,9 +114,6 @@ class ApiClient {
 
   /// Logs in, unless that is done. Each call does so by itself.
   Result<void> Connect();
-
-  /// Returns whether the node has release 0.2.0 or an older one.
-  Result<bool> NodeIsOlder();
 
   /// Appends `bytes` to an upload that has `offset` bytes.
   Result<void> Append(const std::string& upload, std::uint64_t offset, std::string bytes);
@@ -165,7 +157,6 @@ class ApiClient {
     const endpoints::Operation* endpoint = nullptr;  ///< Without one, the client only logs in.
     std::string path = {};
     std::string body = {};
-    bool needs_newer_node = false;
     std::string idempotency_key = {};
   };
 
@@ -173,6 +164,8 @@ class ApiClient {
   Result<std::string> CallOnce(const Outgoing& call);
   /// One attempt, at the present node. `arrived`: an earlier one may have had its effect.
   Result<std::string> CallHere(const Outgoing& call, bool& arrived);
+  /// Whether the present node has answered the login, but must not get `call`.
+  bool IsTooOldFor(const Outgoing& call) const;
   /// An administrator's bare name also finds the objects of others. A hint says so.
   void NameForeignOwner(const endpoints::Operation& endpoint, const Names& names);
   void PassOnWarnings(std::string_view header);
@@ -189,10 +182,7 @@ class ApiClient {
   std::set<std::string> looked_up_;  ///< by NameForeignOwner()
   std::string token_;
   std::vector<std::string> nodes_;
-  bool older_ = false;       ///< the present node has release 0.2.0 or before
-  bool lacks_call_ = false;  ///< the present node has no endpoint for the last call
-
-  bool idempotent_ = false;         ///< the present node obeys Idempotency-Key
+  std::string release_;             ///< of the present node
   bool hurried_ = false;            ///< other nodes have not been tried yet
   std::optional<Error> untrusted_;  ///< A node's certificate was rejected during this call.
 };

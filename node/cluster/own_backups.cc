@@ -10,6 +10,7 @@
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"
 #include "node/store/nodes/cluster_store.h"
+#include "node/store/nodes/upgrade.h"
 
 namespace sf {
 namespace {
@@ -75,7 +76,8 @@ Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_i
 }
 
 Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database& database) {
-  return store::Migrate(database, [&]() -> Result<void> {
+  TRY(store::CheckNoOutdatedNodeRuns(database, NodeId(config.node_name)));
+  const auto back_up = [&]() -> Result<void> {
     if (!IsOwnDatabase(config)) return {};
     const auto id = store::ClusterStore(database).Get("id");
     if (!id && id.error().code == Code::kNotFound) return {};  // `setup` was interrupted.
@@ -85,7 +87,10 @@ Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database&
     if (done) return {};
     return Fail(done.error().code, "the schema was not migrated, because the backup failed: {}",
                 done.error().message);
-  });
+  };
+  const store::Migration migration = TRY(store::Migrate(database, back_up));
+  TRY(store::ExcludeOutdatedNodes(database));
+  return migration;
 }
 
 }  // namespace sf

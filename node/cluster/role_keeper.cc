@@ -8,7 +8,6 @@
 
 #include "node/base/file.h"
 #include "node/base/log.h"
-#include "node/store/features.h"
 
 namespace sf {
 
@@ -51,8 +50,7 @@ void RoleKeeper::Keep(std::chrono::seconds time, const std::function<void(bool)>
   const double seconds = static_cast<double>(time.count()) + store::RoleStore::kHolderSilence;
   const auto keep = [this, seconds, done, term = election_.known().term] {
     asked_to_keep_ = true;
-    auto recorded = store_.nodes.CheckAllKnow(store::kRestartSchema);
-    if (recorded) recorded = store_.role.Keep(self_, term, seconds);
+    const auto recorded = store_.role.Keep(self_, term, seconds);
     log::IfFailed("keeping the network services through the restart", recorded);
     loop_.Post([this, done, is_recorded = recorded.has_value()] {
       kept_ = is_recorded;

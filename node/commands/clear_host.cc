@@ -200,7 +200,6 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
     TRY(StopServices(docker, done));
   }
   TRY(RemoveAll(settings.folder));
-  TRY(RemoveAll(settings.old_folder));
   TRY(reconcile::ClearEgress(settings, store::RecallPicture(config.storage_path)));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
   return done;

@@ -42,7 +42,6 @@ Result<void> EncryptMesh(store::Store& store, bool off) {
       "All nodes send unencrypted traffic and have WireGuard ready.",
       "All nodes send through WireGuard and still accept unencrypted traffic.",
       "The mesh is encrypted: no unencrypted traffic is sent or accepted."};
-  TRY(store.nodes.CheckAllKnow(store::kEncryptionSchema));
   int stage = 0;  // A restored database may lack the row, while the nodes still encrypt.
   for (const NodeRecord& node : TRY(store.nodes.List())) stage = std::max(stage, node.mesh_stage);
   std::string now = TRY(store.cluster.GetOrMake(store::kMeshEncryption, std::to_string(stage)));

@@ -64,28 +64,12 @@ std::string ToEvidence(const json& member) {
   return text;
 }
 
-/// A daemon of release 0.1.0 has no socket, and still runs while its package is upgraded. It is
-/// asked on its public port.
-Result<HttpRequest> MembersRequest(const std::filesystem::path& storage) {
-  HttpRequest request;
-  const auto usable = CheckLocalSocket(storage);
-  if (usable) {
-    request.url = fmt::format("{}/members", kLocalSocketUrl);
-    request.unix_socket = LocalSocketPath(storage).string();
-    return request;
-  }
-  if (usable.error().code == Code::kUnauthorized) return tl::unexpected(usable.error());
-  const LocalApi api = TRY(ReadLocalApi(storage));
-  request.url = api.url + "/members";
-  request.headers = {{"Authorization", "Bearer " + api.token}};
-  request.trust.public_key = api.public_key;
-  return request;
-}
-
 }  // namespace
 
 Result<json> FetchMembers(const std::filesystem::path& storage) {
-  HttpRequest request = TRY(MembersRequest(storage));
+  TRY(CheckLocalSocket(storage));
+  HttpRequest request{.url = fmt::format("{}/members", kLocalSocketUrl)};
+  request.unix_socket = LocalSocketPath(storage).string();
   request.timeout = 10s;
   const auto answer = HttpClient().Request(request);
   if (!answer) {

@@ -56,7 +56,6 @@ Result<PortRanges> ReadPublicPorts(const Config& config, const std::string& type
 }
 
 Result<void> OfferPublicPorts(store::Store& store, const PortRanges& ports) {
-  TRY(store.nodes.CheckAllKnow(store::kPublicSchema));
   const PortRanges before =
       TRY(PortRanges::Parse(TRY(store.cluster.GetOrEmpty(store::kPublicPorts))));
   TRY(store.cluster.Set(store::kPublicPorts, ports.Text()));

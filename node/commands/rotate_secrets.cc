@@ -27,7 +27,6 @@
 #include "node/daemon/settings.h"
 #include "node/http/authority.h"
 #include "node/store/access/machine_keys.h"
-#include "node/store/features.h"
 #include "node/store/nodes/shared_secrets.h"
 
 namespace sf {
@@ -141,7 +140,6 @@ Result<void> SecretsRotation::AwaitStep() {
 }
 
 Result<void> SecretsRotation::Prepare() {
-  TRY(store_.nodes.CheckAllKnow(store::kRotationSchema));
   secrets_ = TRY(store::ReadSharedSecrets(store_.database));
   // An interrupted run may have begun to change it.
   new_authority_ = invocation_.new_authority || !secrets_.authority.spare.empty();

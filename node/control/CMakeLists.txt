@@ -32,7 +32,6 @@ sf_library(sf_control
   instances/refused_start.cc
   instances/successor.cc
   instances/tags.cc
-  instances/upgrade_check.cc
   metadata.cc
   networks/interfaces.cc
   networks/network_edits.cc

@@ -217,7 +217,7 @@ Daemon::~Daemon() {
 }
 
 Result<void> Daemon::Run() {
-  log::IfFailed("writing the token for local commands", TellLocalCommands());
+  log::IfFailed("writing the API's address for local commands", TellLocalCommands());
   core_.store->database.KeepAlive();  // The first requests need the distance.
   core_.certificates->Report(/*fresh=*/true);
   front_.monitor.TakeSample();
@@ -248,7 +248,7 @@ Result<void> Daemon::Run() {
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
   if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
-  log::IfFailed("saving the rows", saved_rows_.SaveCompacted(*core_.rows.Last()));
+  log::IfFailed("saving the rows", saved_rows_.Save(*core_.rows.Last()));
   if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);

@@ -126,9 +126,8 @@ void Daemon::FollowDatabase() {
 }
 
 Result<void> Daemon::TellLocalCommands() {
-  return WriteLocalApi(
-      core_.config.storage_path,
-      {LocalUrl(core_.config), front_.api.context.local_token, core_.certificates->public_key()});
+  return WriteLocalApi(core_.config.storage_path,
+                       {LocalUrl(core_.config), core_.certificates->public_key()});
 }
 
 Result<void> Daemon::RefreshCertificates() {

@@ -272,7 +272,6 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .metrics = core.metrics,
            .self = core.self,
            .token_secret = core.first.secrets.token_secret,
-           .local_token = RandomHex(32),
            .zone = core.config.zone,
            .login_failures = core.config.login_failures,
            .keys = core.read_keys,

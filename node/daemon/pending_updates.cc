@@ -30,8 +30,8 @@ Result<std::filesystem::path> ProcessOf(const std::string& unit) {
   return std::filesystem::path("/proc") / Trimmed(pid);
 }
 
-/// Whether an older release has started the replica.
-bool HasOldGaleraOptions() {
+/// A replica outlives upgrades, and can lose a change until it is restarted with these options.
+bool LacksRequiredOptions() {
   const auto process = ProcessOf("sf-database");
   const std::string command = process ? ReadWhole(*process / "cmdline").value_or("") : "";
   const auto has = [&](const char* option) { return command.find(option) != std::string::npos; };
@@ -76,7 +76,7 @@ PendingUpdates FindPendingUpdates(const std::filesystem::path& storage) {
   }
   if (const auto file = ReplacedFileOf("sf-database", "sf-database"))
     updates.replaced_files["sf-database"] =
-        file->empty() && HasOldGaleraOptions() ? "Galera settings" : *file;
+        file->empty() && LacksRequiredOptions() ? "Galera settings" : *file;
   updates.reboot_reason = RebootReason();
   return updates;
 }

@@ -138,7 +138,6 @@ reconcile::ServicesSettings ToServicesSettings(const Config& config,
   settings.dnsmasq = "/usr/sbin/dnsmasq";
   // This is no RuntimeDirectory of the unit, because the container outlives the daemon.
   settings.folder = fmt::format("/run/sf-services/{:.8}-{}", secrets.cluster_id, config.node_name);
-  settings.old_folder = config.storage_path / "services";
   settings.egress_nic = config.node_egress_nic;
   settings.floating_network = config.floating_network;
   settings.publish_address = config.publish_address;

@@ -56,14 +56,12 @@ Alerts AlertsIn(const Report& report, const std::string& node) {
   return alerts;
 }
 
-/// Adds an alert that many nodes report, once for each aspect. A report without aspects, as from an
-/// older release, counts only if there is no other.
+/// Adds an alert that many nodes report, once for each aspect.
 void AddClusterWide(Alert alert, Alerts& alerts) {
-  const auto is_covered_by = [](const Alert& one, const Alert& other) {
-    return one.name == other.name && (one.aspect.empty() || one.aspect == other.aspect);
+  const auto is_same = [&alert](const Alert& known) {
+    return known.name == alert.name && known.aspect == alert.aspect;
   };
-  if (std::ranges::any_of(alerts, std::bind_front(is_covered_by, alert))) return;
-  std::erase_if(alerts, [&](const Alert& known) { return is_covered_by(known, alert); });
+  if (std::ranges::any_of(alerts, is_same)) return;
   alert.subject.clear();
   alerts.push_back(std::move(alert));
 }

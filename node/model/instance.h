@@ -95,7 +95,7 @@ struct AgentFacts {
 
 /// The node's record of how to log in to the guest.
 struct LoginFacts {
-  std::optional<BootState> boot;  ///< Unset if its node has an older release.
+  std::optional<BootState> boot;  ///< Unset until its node has started it.
   std::string user = {};
   std::string host_keys = {};  ///< One a line.
   bool from_agent = false;

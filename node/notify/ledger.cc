@@ -21,13 +21,9 @@ bool IsNodeOutage(const Alert& alert) {
   return alert.name == health::kNodeDown.name || alert.name == health::kNodeSilent.name;
 }
 
-std::string KeyWithoutAspect(const Alert& alert) {
-  return fmt::format("{} {}", IsNodeOutage(alert) ? health::kNodeDown.name : alert.name,
-                     alert.subject);
-}
-
 std::string KeyOfAlert(const Alert& alert) {
-  return KeyWithoutAspect(alert) + (alert.aspect.empty() ? "" : " " + alert.aspect);
+  return fmt::format("{} {}{}", IsNodeOutage(alert) ? health::kNodeDown.name : alert.name,
+                     alert.subject, alert.aspect.empty() ? "" : " " + alert.aspect);
 }
 
 AlertsByKey ForOperator(const health::Alerts& alerts) {
@@ -99,18 +95,6 @@ void CountOutages(Ledger& ledger, Seconds elapsed) {
   }
 }
 
-/// An older release reports all aspects of a problem as one. They are not new after an upgrade.
-void SplitByAspect(const Ledger& ledger, AlertsByKey& reported) {
-  std::set<std::string> split;
-  for (const auto& [key, incident] : ledger.incidents) {
-    const std::string whole = KeyWithoutAspect(incident.alert);
-    if (key == whole || !incident.IsPresent() || !reported.contains(whole)) continue;
-    reported[key] = incident.alert;
-    split.insert(whole);
-  }
-  for (const std::string& key : split) reported.erase(key);
-}
-
 Alert ForMessage(const Incident& incident) {
   Alert alert = incident.alert;
   if (incident.IsRecurring())
@@ -170,13 +154,9 @@ bool HasResolvedProblem(const Ledger& ledger, const AlertsByKey& reported) {
 }  // namespace
 
 void Merge(Ledger& ledger, const Ledger& other, Seconds now) {
-  // An older node may be checking too, for another channel.
-  const bool is_better =
-      ledger.has_aspects && !other.has_aspects && Age(ledger.checked_at, now) <= 2 * kCheckPeriod;
-  if (!is_better && Age(other.checked_at, now) < Age(ledger.checked_at, now)) {
+  if (Age(other.checked_at, now) < Age(ledger.checked_at, now)) {
     ledger.checked_at = other.checked_at;
     ledger.incidents = other.incidents;
-    ledger.has_aspects = other.has_aspects;
   }
   const auto age = [now](const ChannelLog& log) {
     return std::pair(Age(log.sent_at, now), Age(log.reminded_at, now));
@@ -201,7 +181,6 @@ void Observe(Ledger& ledger, const health::Alerts& alerts,
              const std::set<std::string>& silent_nodes, Seconds now) {
   const Seconds elapsed = std::clamp<Seconds>(now - ledger.checked_at, 1, 2 * kCheckPeriod);
   ledger.checked_at = now;
-  ledger.has_aspects = true;
   const AlertsByKey present = ForOperator(alerts);
   for (auto& [key, incident] : ledger.incidents) {
     if (const auto found = present.find(key); found != present.end()) {
@@ -217,7 +196,6 @@ void Observe(Ledger& ledger, const health::Alerts& alerts,
 
 Step PlanMessage(const Ledger& ledger, ChannelLog log, Seconds now) {
   if (log.reminded_at == 0) log.reminded_at = now;
-  SplitByAspect(ledger, log.reported);
   if (Age(log.sent_at, now) < kSendPeriod) return {std::nullopt, log};
   const bool reminds = Age(log.reminded_at, now) >= kDay;
   if (reminds) log.reminded_at = now;

@@ -58,8 +58,6 @@ struct Ledger {
   Seconds checked_at = 0;
   std::map<std::string, Incident> incidents = {};
   std::map<std::string, ChannelLog> channels = {};  ///< by Channel::id
-  /// It is false if the incidents come from 0.5.0, which drops their aspects and outages.
-  bool has_aspects = false;
 };
 
 /// Takes the parts of `other` that are more recent.

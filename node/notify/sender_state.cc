@@ -16,8 +16,7 @@ namespace sf::notify {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Incident, alert, present_for, absent_for, is_hidden,
                                                 relapses, outage_ages, is_confirmed)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ChannelLog, sent_at, reminded_at, reported)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Ledger, checked_at, incidents, channels,
-                                                has_aspects)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Ledger, checked_at, incidents, channels)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Failure, error, last_at, pause, since)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(SenderState, ledger, failures, pauses_heartbeat)
 

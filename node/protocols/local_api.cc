@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/file.h"
+#include "node/base/json_text.h"
 #include "node/protocols/unix_address.h"
 
 namespace sf {
@@ -43,7 +44,7 @@ Result<void> CheckLocalSocket(const std::filesystem::path& storage) {
 }
 
 Result<void> WriteLocalApi(const std::filesystem::path& storage, const LocalApi& api) {
-  const json fields = {{"url", api.url}, {"token", api.token}, {"public_key", api.public_key}};
+  const json fields = {{"url", api.url}, {"public_key", api.public_key}};
   const std::string text = fields.dump() + "\n";
   if (ReadWhole(LocalApiPath(storage)) == text) return {};
   return WriteWhole(LocalApiPath(storage), text, Readable::kByOwner, Durability::kLasting);
@@ -60,14 +61,9 @@ Result<LocalApi> ReadLocalApi(const std::filesystem::path& storage) {
   }
   if (!text) return tl::unexpected(text.error());
   const json api = json::parse(*text, nullptr, false);
-  const auto is_text = [&api](const char* key) {
-    return api.contains(key) && api[key].is_string();
-  };
-  if (!api.is_object() || !is_text("url") || !is_text("token")) {
+  if (!api.is_object() || TextAt(api, "url").empty())
     return Fail(Code::kInternal, "{} is corrupt: restart the node", path.string());
-  }
-  return LocalApi{api["url"], api["token"],
-                  is_text("public_key") ? api["public_key"].get<std::string>() : ""};
+  return LocalApi{TextAt(api, "url"), TextAt(api, "public_key")};
 }
 
 }  // namespace sf

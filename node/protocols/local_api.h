@@ -19,11 +19,9 @@ inline constexpr char kLocalSocketUrl[] = "http://localhost";
 /// kUnavailable: no node listens.
 Result<void> CheckLocalSocket(const std::filesystem::path& storage);
 
-/// The node's public port, which the node writes to a file at each start. Streams need it, and so
-/// does `sf-node members` while either the command or the daemon is of release 0.1.0.
+/// The node's public port, which the node writes to a file at each start. Streams need it.
 struct LocalApi {
   std::string url;
-  std::string token;
   std::string public_key = {};  ///< of its certificate, if it uses HTTPS
 };
 Result<void> WriteLocalApi(const std::filesystem::path& storage, const LocalApi& api);

@@ -48,6 +48,7 @@ sf_library(sf_store
   nodes/cluster_store.cc
   nodes/node_store.cc
   nodes/role_store.cc
+  nodes/upgrade.cc
   nodes/work_store.cc
   reap.cc
   schema.cc

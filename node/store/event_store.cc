@@ -11,7 +11,6 @@
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
-#include "node/store/features.h"
 #include "node/store/nodes/node_store.h"
 #include "node/store/select.h"
 
@@ -84,7 +83,7 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
   // The reasons for a placement repeat each node many times.
   std::string plain = JsonText(extra);
   Parameter to_compress = nullptr;
-  if (plain.size() > kMaxUncompressedBytes && TRY(NodesOlderThan(session, kCompactSchema)).empty())
+  if (plain.size() > kMaxUncompressedBytes)
     to_compress = std::exchange(plain, JsonText(ScalarsOf(extra)));
   TRY(session.Execute(
       fmt::format(

@@ -175,6 +175,7 @@ void ListFields(Network& network, auto field) {
   field("provide_dhcp", network.provide_dhcp);
   field("provide_nat", network.provide_nat);
   field("provide_dns", network.provide_dns);
+  // Releases up to 0.6.0 stored a word there for a network on a LAN.
   field("floating_gateway", network.floating_gateway, "IF(n.lan IS NULL, n.floating_gateway, '')");
   field("routed", network.routed);
   field("vni", network.vni);

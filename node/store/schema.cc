@@ -47,11 +47,12 @@ Result<int> Highest(Session& session, std::string_view column, const std::string
 /// From the stored step to that of this program, unless the stored one is newer.
 Result<Migration> Plan(Session& session) {
   const int version = TRY(Highest(session, "version", "schema_version"));
-  if (version > kSchemaVersion + 1) {
+  if (version > kVersionLimit) {
     return Fail(Code::kConflict,
-                "database schema version {} is too new: this sf-node supports version {} and the "
-                "next one; upgrade this sf-node",
-                version, kSchemaVersion);
+                "database schema version {} is too new: a later release has stored something that "
+                "this one would misread; upgrade this sf-node, or restore the backup from before "
+                "the upgrade",
+                version);
   }
   const int stored = TRY(StoredStep(session));
   return Migration{stored, std::max(stored, NewestStep())};

@@ -11,10 +11,14 @@
 namespace sf::store {
 
 /// The schema is made in steps, the numbered files of node/store/schema. Steps up to this one are
-/// recorded in the table schema_version. A daemon refuses a database whose number there is more
-/// than one above its own, and that of release 0.1.0 is 23. So later steps are recorded in
-/// schema_steps, where they stop no daemon. They must only add what older daemons can ignore.
+/// recorded in the table schema_version, and later ones in schema_steps, where they stop no daemon.
+/// So a step must only add what the previous release can ignore. Never raise this number: it tells
+/// which steps a database has taken.
 inline constexpr int kSchemaVersion = 24;
+
+/// A daemon refuses a database whose schema_version is above this limit. That of all earlier
+/// releases is lower, so writing this number there keeps them from starting: see nodes/upgrade.h.
+inline constexpr int kVersionLimit = 26;
 
 /// The last step that this program knows.
 int NewestStep();
@@ -30,9 +34,8 @@ struct Migration {
 };
 
 /// Takes the missing steps, under a database lock, because several daemons may start at once.
-/// Accepts any number of steps that it does not know. Refuses a schema_version above
-/// kSchemaVersion + 1: an unused column is dropped one version after its last use. Calls `before`
-/// if it is about to change existing tables.
+/// Accepts any number of steps that it does not know. Refuses a schema_version above kVersionLimit.
+/// Calls `before` if it is about to change existing tables.
 Result<Migration> Migrate(Database& database, const std::function<Result<void>()>& before = {});
 
 /// Lets the server run this connection's statements for any time.

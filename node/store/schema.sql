@@ -273,7 +273,7 @@ CREATE TABLE instance_disks (
   KEY by_artifact (artifact_uuid)
 );
 
--- Steps: 021 026 037 049
+-- Steps: 021 026 037 049 051
 CREATE TABLE instance_groups (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -283,7 +283,7 @@ CREATE TABLE instance_groups (
   surge TINYINT NOT NULL,
   wanted LONGTEXT NOT NULL,
   previous LONGTEXT NOT NULL,
-  published VARCHAR(512) NOT NULL DEFAULT '',
+  published MEDIUMTEXT NOT NULL DEFAULT '',
   problem TEXT NOT NULL,
   metadata LONGTEXT NOT NULL,
   created_at DOUBLE NOT NULL,
@@ -359,7 +359,7 @@ CREATE TABLE instances (
   KEY by_disks_from (disks_from)
 );
 
--- Steps: 004 006 020 026 049
+-- Steps: 004 006 020 026 049 051
 CREATE TABLE interfaces (
   uuid CHAR(36) NOT NULL,
   network_uuid CHAR(36) NOT NULL,
@@ -375,7 +375,7 @@ CREATE TABLE interfaces (
   updated_at DOUBLE NOT NULL,
   version BIGINT NOT NULL DEFAULT 1,
   changed_at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6),
-  published VARCHAR(512) NOT NULL DEFAULT '',
+  published MEDIUMTEXT NOT NULL DEFAULT '',
   open_ports VARCHAR(255) NOT NULL DEFAULT '',
   floats_for_group TINYINT NOT NULL DEFAULT 0,
   floating_from TEXT DEFAULT NULL,

@@ -67,7 +67,7 @@ void ListApiFields(VersionView& view, auto field) {
   field("sha512", view.sha512, {.about = "For an image, empty for the first few seconds"});
   field("virtual size", view.virtual_size,
         {.about = "Size of the disk in bytes; 0 if it is not an image, or not inspected yet"});
-  field("inspection", view.inspection, {.about = "Older releases do not inspect files"});
+  field("inspection", view.inspection, {.about = "Null for files that older releases stored"});
   field("inspection_error", view.inspection_error, {.about = "The reason for no_disk or failed"});
   field("reference_count", view.reference_count,
         {.about = "The number of artifact versions, labels and instances that use it"});

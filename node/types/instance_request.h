@@ -112,17 +112,6 @@ void ListApiFields(InterfaceAdd& request, auto field) {
   field("network", request.network, {.required = true});
 }
 
-struct PowerOffRequest {
-  static constexpr std::string_view kExample = R"({"soft": false})";
-
-  bool soft = false;
-};
-
-void ListApiFields(PowerOffRequest& request, auto field) {
-  field("soft", request.soft,
-        {.about = "Ask the operating system to shut down, like poweroffsoft"});
-}
-
 struct ConsoleQuery {
   std::int64_t length = 10240;
   bool mark_boot = false;

@@ -114,8 +114,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field(
       "password", view.password,
       {.about = "Only in the response to the request that asked for it", .omitted_if_unset = true});
-  field("login", view.login,
-        {.about = "Null before it starts, and on nodes that run older releases"});
+  field("login", view.login, {.about = "Null before it starts"});
   field("agent_state", view.agent_state,
         {.about = "ready, ready (degraded), or not ready with the reason"});
   field("agent_start_time", view.agent_start_time, {});

@@ -41,6 +41,7 @@ struct SessionView {
   static constexpr std::string_view kExample =
       R"({"access_token": "eyJhbGciOi…", "token_type": "Bearer", "expires_in": 900,
           "nodes": ["https://192.0.2.11:13000"], "idempotency_key": true, "reasons": true,
+          "release": "0.7.0+g1a2b3c4",
           "key_name": "deploy", "read_only": false, "manages_keys": true})";
   static constexpr std::array<std::string_view, 1> kTokenTypeValues = {"Bearer"};
 
@@ -48,8 +49,10 @@ struct SessionView {
   std::string token_type = "Bearer";
   std::int64_t expires_in = 0;
   std::vector<std::string> nodes = {};
-  bool idempotency_key = false;
-  bool reasons = false;
+  std::string release = {};
+  // The sf of 0.6.0 reads these two.
+  bool idempotency_key = true;
+  bool reasons = true;
   std::string key_name = {};
   bool read_only = false;
   bool manages_keys = false;
@@ -61,11 +64,9 @@ void ListApiFields(SessionView& view, auto field) {
   field("token_type", view.token_type, {.one_of = SessionView::kTokenTypeValues});
   field("expires_in", view.expires_in, {.about = "In seconds"});
   field("nodes", view.nodes, {.about = "The URLs of all nodes that are up"});
-  field("idempotency_key", view.idempotency_key,
-        {.about = "This node supports the Idempotency-Key header"});
-  field("reasons", view.reasons,
-        {.about = "This node includes a reason in errors, creates the network named default, and "
-                  "supports PUT and /dry-run"});
+  field("release", view.release, {.about = "This node's version and commit"});
+  field("idempotency_key", view.idempotency_key, {.about = "Always true"});
+  field("reasons", view.reasons, {.about = "Always true"});
   field("key_name", view.key_name, {});
   field("read_only", view.read_only, {.about = "The key is read-only"});
   field("manages_keys", view.manages_keys, {.about = "The key can create and delete keys"});

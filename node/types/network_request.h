@@ -47,7 +47,6 @@ void ListApiFields(ReachRequest& request, auto field) {
         DescribedAs<std::optional<std::vector<std::string>>>());
 }
 
-/// Its fields are frozen: see node/api/openapi/frozen_schemas.json.
 struct DnsRecordView : DnsEntry {
   static constexpr std::string_view kSchema = "DnsRecord";
 };

@@ -13,7 +13,6 @@
 
 namespace sf {
 
-/// The fields of this type and the next are frozen: see node/api/openapi/frozen_schemas.json.
 struct PublishRequest {
   static constexpr std::string_view kExample = R"({"port": 80, "to": 8080})";
 

@@ -52,9 +52,6 @@ export async function learnRole() {
   return Boolean(own) && session.token === token && session.learn(own);
 }
 
-/** An older node answers this path with 404, so it cannot ignore `isolated` or `from`, or misread `internet`. */
-export const strictly = (at, isNeeded = true) => (isNeeded ? `/v2${at}` : at);
-
 /** The answer to a call: JSON, or as `as` says "text" or "blob". `body`: what becomes JSON, or a Blob. */
 export async function call(method, path, body, as = "json") {
   const answer = await authorized(method, path, body);

@@ -64,20 +64,9 @@ export async function findExisting(instance, directory, files, signal) {
     links: files.filter((file, index) => lines[index] === "link") };
 }
 
-/** Returns null if a node is too old for the request. A node without its route answers 404. */
-async function askIfKnown(instance, action, request) {
-  try {
-    return await call("POST", path("instances", instance.uuid, "agent", action), request);
-  } catch (error) {
-    if (error.reason === "upgrade_needed" || error.status === 404) return null;
-    throw error;
-  }
-}
-
 async function putInline(instance, file, target) {
-  if (file.size > MAX_INLINE_SIZE) return null;
   const content = btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
-  return askIfKnown(instance, "write", { ...target, content });
+  return call("POST", path("instances", instance.uuid, "agent", "write"), { ...target, content });
 }
 
 async function putAsBlob(instance, file, target, name, progress) {
@@ -100,7 +89,8 @@ export async function putFile(instance, directory, file, mayReplace, progress) {
   const name = `for-instance-${crypto.getRandomValues(new Uint32Array(2)).join("")}`;
   const part = joinPath(directory, `.${name}`);
   const target = { path: part, mode: 0o600 };
-  const operation = await putInline(instance, file, target) ?? await putAsBlob(instance, file, target, name, progress);
+  const operation = file.size > MAX_INLINE_SIZE ? await putAsBlob(instance, file, target, name, progress)
+    : await putInline(instance, file, target);
   progress.report(`Writing ${file.name} in the guest`);
   try {
     await awaitOperation(operation.uuid, progress.signal);
@@ -116,9 +106,7 @@ export async function putFile(instance, directory, file, mayReplace, progress) {
 export async function getFile(instance, directory, { name, size }, { report, signal }) {
   checkSize({ name, size });
   report(`Reading ${name} in the guest`);
-  const request = { path: joinPath(directory, name) };
-  const operation = await askIfKnown(instance, "read", request) ??
-    await call("POST", path("instances", instance.uuid, "agent", "get"), request);
+  const operation = await call("POST", path("instances", instance.uuid, "agent", "read"), { path: joinPath(directory, name) });
   const { content, content_blob: blob } = await awaitOperation(operation.uuid, signal);
   if (content !== undefined) {
     return new Blob([Uint8Array.from(atob(content), (letter) => letter.charCodeAt(0))], { type: "application/octet-stream" });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Virtual networks, and who has which address in them.
 
-import { call, get, getAll, path, strictly } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
 import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
@@ -57,7 +57,7 @@ async function createNetwork({ changed }) {
     tick("Guests may use any address among themselves", "any_address", false),
     tick("Isolated: guests cannot reach each other", "isolated", false),
     reachField(null),
-  ], "Create", ({ elements }) => call("POST", strictly("/networks", elements.isolated.checked || hasInternet(elements)), {
+  ], "Create", ({ elements }) => call("POST", "/networks", {
     name: elements.name.value, netblock: elements.netblock.value.trim() || "auto",
     provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked, ipv6: elements.ipv6.checked,
     provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
@@ -97,12 +97,9 @@ function reachOf({ reach }) {
   return words.length ? words.filter((word) => word !== "none") : null;
 }
 
-const hasInternet = (elements) => reachOf(elements)?.some((word) => word.toLowerCase() === "internet") ?? false;
-
 function menuItems(network, tools) {
   const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
-    ({ elements }) => call("PUT", strictly(path("networks", network.uuid, "reach"), hasInternet(elements)),
-      { reach: reachOf(elements) })) &&
+    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
       tools.changed(`Updated the reach of ${fullName(network)}`);
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The ports by which others reach an instance.
 
-import { call, get, path, strictly } from "./api.js";
+import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { copyButton, field, h, loading, morph, table, tick } from "./dom.js";
@@ -78,8 +78,7 @@ export async function openPorts(nic, { changed }) {
   const done = await ask(`Open ports of ${nic.floating}`, [ports, sourcesField(nic.from)], "Save", ({ elements }) => {
     const chosen = elements.ports.value.split(/[\s,]+/).filter(Boolean);
     const from = elements.from.value.trim() || (nic.from && "all");
-    return call("POST", strictly(path("interfaces", nic.uuid, "float"), Boolean(from)),
-      { ports: chosen.length > 0 ? chosen : "all", from });
+    return call("POST", path("interfaces", nic.uuid, "float"), { ports: chosen.length > 0 ? chosen : "all", from });
   });
   if (done) changed(`Updated the open ports of ${nic.floating}`);
 }

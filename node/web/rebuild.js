@@ -20,14 +20,7 @@ export function followRebuild(before, after) {
   if (location.hash.startsWith(`#${path("instances", before)}`)) location.replace(`#${path("instances", after)}`);
 }
 
-async function tryOut(verb, route, body) {
-  try {
-    return await dryRun(route, body);
-  } catch (error) {
-    // A cluster with old nodes rebuilds, but makes no dry run of that.
-    return { warnings: [], error: verb === "rebuild" && error.reason === "upgrade_needed" ? null : error };
-  }
-}
+const tryOut = (route, body) => dryRun(route, body).catch((error) => ({ warnings: [], error }));
 
 /** Says what becomes of the present disks. */
 function fateOf(verb, trials) {
@@ -65,7 +58,7 @@ export async function askToReplace(question, instances) {
   const { verb, title, button, content, bodyOf = () => ({}), routeOf = ({ uuid }) => path("instances", uuid, verb) } = question;
   if (isAsking) return false;
   isAsking = true;
-  const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(verb, routeOf(instance), bodyOf({})) }));
+  const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(routeOf(instance), bodyOf({})) }));
   const checking = instances.length === 1 ? check().then(() => true)
     : withProgress(`Checking ${named(instances, "instance")}`, ({ signal, report }) => check(null, signal, report));
   if (!await checking.finally(() => { isAsking = false; })) return false;
@@ -74,7 +67,7 @@ export async function askToReplace(question, instances) {
   const waiting = h("div");
   const run = forEach(instances, async (instance, { elements }, signal) => {
     const body = bodyOf(elements);
-    const attempt = () => tryOut(verb, routeOf(instance), body);
+    const attempt = () => tryOut(routeOf(instance), body);
     const { warnings, error } = await (body.image ? whenReady(attempt, signal, (why) => morph(waiting, loading(why))) : attempt());
     morph(waiting);
     if (error) throw error;

@@ -98,31 +98,10 @@ TEST_CASE("Advert items: fields added by a newer node are ignored") {
   CHECK(identity.api_tls);
 }
 
-TEST_CASE("Advert items: a node from before HTTPS uses plain HTTP") {
-  // ["1.0", 13000, 1, ""]
-  const std::string older = {
-      "\x94\xa3"
-      "1.0\xcd\x32\xc8\x01\xa0"};
-  Identity identity;
-  identity.api_tls = true;
-  REQUIRE(DecodeItem(older, identity));
-  CHECK(identity.api_port == 13000);
-  CHECK_FALSE(identity.api_tls);
-}
-
-TEST_CASE("Advert items: a node can build unless it announces otherwise") {
+TEST_CASE("Advert items: a node announces that it cannot build") {
   Capacity read;
   REQUIRE(DecodeItem(EncodeItem(Capacity{.limit = {}, .used = {}, .can_build = false}), read));
   CHECK_FALSE(read.can_build);
-  REQUIRE(DecodeItem("\x98\x01\x02\x03\x04\x05\x06\x07\x08", read));  // from an older node
-  CHECK(read.instances == 8);
-  CHECK(read.can_build);
-}
-
-TEST_CASE("Advert items: the services of an older node have not failed") {
-  Role role = {.failed_term = 1};
-  REQUIRE(DecodeItem("\x93\x07\xa1n\xc3", role));
-  CHECK(role == Role{{7, NodeId("n")}, true, 0});
 }
 
 TEST_CASE("Advert items: malformed ones are refused and change nothing") {
@@ -133,27 +112,19 @@ TEST_CASE("Advert items: malformed ones are refused and change nothing") {
     CHECK_FALSE(DecodeItem(std::string_view(good).substr(0, length), role));
   }
   CHECK_FALSE(DecodeItem(good + "x", role));
-  CHECK_FALSE(
-      DecodeItem("\x93\x01\xa1"
-                 "a\x01",
-                 role));  // 1 is not a boolean
-  CHECK_FALSE(
-      DecodeItem("\x93\xff\xa1"
-                 "a\xc3",
-                 role));                                  // a negative term
-  CHECK_FALSE(DecodeItem("\x93\x01\xa1\x1b\xc3", role));  // a name with an escape character
-  CHECK_FALSE(DecodeItem("\xdd\xff\xff\xff\xff", role));  // 4 billion fields
-  CHECK_FALSE(
-      DecodeItem("\x93\xcf\xff\xff\xff\xff\xff\xff\xff\xff\xa1"
-                 "a\xc3",
-                 role));                                    // a term above the maximum
+  CHECK_FALSE(DecodeItem("\x94\x01\xa1n\x01\x01", role));     // 1 is not a boolean
+  CHECK_FALSE(DecodeItem("\x94\xff\xa1n\xc3\x01", role));     // a negative term
+  CHECK_FALSE(DecodeItem("\x94\x01\xa1\x1b\xc3\x01", role));  // a name with an escape character
+  CHECK_FALSE(DecodeItem("\x93\x01\xa1n\xc3", role));         // a field is missing
+  CHECK_FALSE(DecodeItem("\xdd\xff\xff\xff\xff", role));      // 4 billion fields
+  // a term above the maximum
+  CHECK_FALSE(DecodeItem("\x94\xcf\xff\xff\xff\xff\xff\xff\xff\xff\xa1n\xc3\x01", role));
   CHECK_FALSE(DecodeItem(std::string(900, '\x91'), role));  // nested too deeply
   CHECK(role == before);
   Identity identity;
-  CHECK_FALSE(
-      DecodeItem("\x94\xa1"
-                 "1\xce\x00\x01\x00\x00\x01\xa0",
-                 identity));  // port 65536
+  using std::string_view_literals::operator""sv;
+  CHECK(DecodeItem("\x95\xa1v\xce\x00\x00\xff\xff\x01\xa0\xc3"sv, identity));
+  CHECK_FALSE(DecodeItem("\x95\xa1v\xce\x00\x01\x00\x00\x01\xa0\xc3"sv, identity));  // port 65536
 }
 
 }  // namespace

@@ -58,21 +58,6 @@ TEST_CASE("Directory: shows the latest advert of each node") {
   CHECK(*directory.Find(kAdvertiser) == Advert{});
 }
 
-TEST_CASE("Directory: the instances of an older node, which announces each one, are counted") {
-  Directory directory;
-  const auto count = [&] { return directory.Find(kAdvertiser)->capacity.instances; };
-  // [64, 262144, 4000, 1, 1, 1, 0]
-  const std::string capacity("\x97\x40\xce\x00\x04\x00\x00\xcd\x0f\xa0\x01\x01\x01\x00", 14);
-  CHECK(directory.On(Advertised(kFirstInstanceKey, "a")));
-  CHECK(directory.On(Advertised(kCapacityKey, capacity)));
-  CHECK(directory.Find(kAdvertiser)->capacity.limit.memory_mb == 262144);
-  CHECK(count() == 1);
-  CHECK(directory.On(Advertised(kFirstInstanceKey + 5, "b")));
-  CHECK(count() == 2);
-  CHECK(directory.On(Advertised(kFirstInstanceKey, "")));
-  CHECK(count() == 1);
-}
-
 TEST_CASE("Directory: a restarted node has announced nothing") {
   Directory directory;
   Author author;

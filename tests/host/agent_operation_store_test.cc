@@ -224,8 +224,7 @@ TEST_CASE("AgentOperationStore: an operation that has waited for a day fails", "
   CHECK(StateOf(store, young) == State::kQueued);
 }
 
-TEST_CASE("AgentOperationStore: its files need replicas only while an older node expects them",
-          "[host]") {
+TEST_CASE("AgentOperationStore: its files need no replicas", "[host]") {
   TestStore store;
   const BlobId blob = store.blobs.Store(store.n1, BlobOf('a'))->uuid;
   CHECK(store.blob_copies.UseOf(blob) == store::BlobUse::kNone);
@@ -236,9 +235,6 @@ TEST_CASE("AgentOperationStore: its files need replicas only while an older node
   CHECK(store.blob_copies.List()->empty());
   CHECK(store.blob_copies.List(store.n1)->size() == 1);
   CHECK(store.blob_copies.StrandedOn(store.n1)->at(0).is_last_copy);
-  REQUIRE(store.database.Execute("UPDATE nodes SET knows_schema = 44"));
-  CHECK(store.blob_copies.UseOf(blob) == store::BlobUse::kLasting);
-  CHECK(store.blob_copies.List()->size() == 1);
 }
 
 TEST_CASE("AgentOperationStore: a file counts once for the quota, also one of an older release",

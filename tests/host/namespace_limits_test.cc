@@ -115,21 +115,6 @@ TEST_CASE("Limits: all of it ends with the namespace, also if an older release d
   }
 }
 
-TEST_CASE("NodeStore: older nodes are named before something is used that they ignore", "[host]") {
-  TestStore store;
-  store.AddNode("n2", {1, 1, 1});
-  CHECK(store.nodes.CheckAllKnow(store::kSharingSchema));
-  // The heartbeat of an older release.
-  REQUIRE(store.database.Execute("UPDATE nodes SET heartbeat = heartbeat + 1 WHERE name = 'n2'"));
-  const auto refused = store.nodes.CheckAllKnow(store::kSharingSchema);
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().code == Code::kConflict);
-  CHECK(refused.error().reason == Reason::kUpgradeNeeded);
-  CHECK_THAT(refused.error().message, Contains("does not support this feature: n2."));
-  REQUIRE(store.nodes.Beat(NodeId("n2")));
-  CHECK(store.nodes.CheckAllKnow(store::kSharingSchema));
-}
-
 TEST_CASE("InstanceStore: an instance is deleted when its time is over, unless it was extended",
           "[host]") {
   TestStore store;

@@ -72,17 +72,18 @@ TEST_CASE("Migrate: waits for another daemon for longer than one statement may t
   CHECK(migrated);
 }
 
-TEST_CASE("Migrate: a schema one version newer is used, two newer is refused", "[host]") {
+TEST_CASE("Migrate: a schema_version up to the limit is used, and one above it is refused",
+          "[host]") {
   Database database(SharedMariaDb().FreshDatabase());
   REQUIRE(Migrate(database));
   const auto pretend = [&](int version) {
     REQUIRE(database.Execute("INSERT INTO schema_version VALUES (?, 0)", version));
     return Migrate(database);
   };
-  const auto newer = pretend(kSchemaVersion + 1);
+  const auto newer = pretend(26);
   REQUIRE(newer);
-  CHECK(newer->to == std::max(kSchemaVersion + 1, NewestStep()));
-  const auto too_new = pretend(kSchemaVersion + 2);
+  CHECK(newer->to == NewestStep());
+  const auto too_new = pretend(27);
   REQUIRE_FALSE(too_new);
   CHECK(too_new.error().code == Code::kConflict);
   CHECK_THAT(too_new.error().message, Contains("upgrade this sf-node"));

@@ -192,7 +192,7 @@ TEST_CASE("Services: a host that cannot be served is dropped, but of a bad name 
   CHECK(DropBadHosts(network).empty());
 }
 
-TEST_CASE("Services status: one without namespaces, from an older release, is parsed") {
+TEST_CASE("Services status: one without namespaces is parsed") {
   ServicesStatus status;
   status.networks[sf::NetworkId("5f0f1f6e-7a1b-4c57-8d5e-0123456789ab")] = {.since = BootTime(5)};
   CHECK(ParseServicesStatus(ToJson(status)).value() == status);

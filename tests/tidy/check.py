@@ -275,8 +275,8 @@ def check_step(text):
         words = " ".join(statement[0].upper().split())
         if altered := re.match(r"ALTER TABLE \S+ (.*)", words):
             for change in re.split(", ?", re.sub(r"\([^()]*\)", "", altered[1])):
-                if not change.startswith(("ADD COLUMN ", "ADD KEY ")) or " UNIQUE" in change:
-                    yield number, "older daemons use this table: only ADD COLUMN and ADD KEY are allowed"
+                if not re.match(r"ADD COLUMN |ADD KEY |MODIFY \S+ MEDIUMTEXT ", change) or " UNIQUE" in change:
+                    yield number, "older daemons use this table: only ADD COLUMN, ADD KEY and a longer text are allowed"
                 elif "NOT NULL" in change and "DEFAULT" not in change:
                     yield number, "older daemons do not fill this column: give it a default"
         elif not words.startswith(("CREATE TABLE ", "INSERT INTO ")):

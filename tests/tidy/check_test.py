@@ -33,6 +33,7 @@ class Rules(unittest.TestCase):
         self.catches("only add", path, head + "DROP TABLE ports;\n")
         self.catches("only ADD", path, head + "ALTER TABLE t ADD COLUMN a INT, DROP COLUMN b;\n")
         self.catches("only ADD", path, head + "ALTER TABLE t ADD UNIQUE KEY k (a);\n")
+        self.catches("only ADD", path, head + "ALTER TABLE t MODIFY a VARCHAR(4) NOT NULL DEFAULT '';\n")
         self.catches("default", path, head + "ALTER TABLE t ADD COLUMN a INT NOT NULL;\n")
         self.catches("CASCADE", path, head + "CREATE TABLE u (a INT, FOREIGN KEY (a) REFERENCES t (a));\n")
         adding = "ALTER TABLE t ADD COLUMN a CHAR(4) NOT NULL DEFAULT ';,',\n  ADD KEY k (a, b);\n"

@@ -184,10 +184,6 @@ Result<Auth::Claims> Auth::Verify(const std::string& token) const {
   }
 }
 
-bool Auth::HasLocalToken(std::string_view authorization) const {
-  return !local_token_.empty() && IsSameSecret(authorization, "Bearer " + local_token_);
-}
-
 // See RFC 7617.
 Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::string& source) {
   const auto text = DecodeBase64(credentials);

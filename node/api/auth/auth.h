@@ -36,15 +36,9 @@ class Auth {
   /// The page stores no key with which it could renew its token, so that lasts a working day.
   static constexpr std::chrono::hours kSessionLifetime{10};
 
-  /// `local_token` lets a caller list the members, without the database. Commands on this host
-  /// read it from a file that only root may read. It ends with this process.
   Auth(store::CurrentPicture& rows, const store::NamespaceStore& namespaces, std::string secret,
-       std::string local_token, std::string zone, int login_failures)
-      : rows_(rows),
-        namespaces_(namespaces),
-        local_token_(std::move(local_token)),
-        zone_(std::move(zone)),
-        limit_(login_failures) {
+       std::string zone, int login_failures)
+      : rows_(rows), namespaces_(namespaces), zone_(std::move(zone)), limit_(login_failures) {
     UseSecret({std::move(secret)});
   }
 
@@ -79,8 +73,6 @@ class Auth {
   /// This uses the last rows, so the router checks that the key still exists.
   Result<Caller> Authenticate(std::string_view authorization, const std::string& source);
 
-  bool HasLocalToken(std::string_view authorization) const;
-
   static bool HasExpired(const NamespaceKey& key);
   /// Whether `secret` is that of `key`.
   static bool Matches(const NamespaceKey& key, const std::string& secret);
@@ -106,7 +98,6 @@ class Auth {
   store::CurrentPicture& rows_;
   const store::NamespaceStore& namespaces_;
   Published<store::SharedSecret> secret_;
-  const std::string local_token_;
   const std::string zone_;
   LoginLimit limit_;
   KnownKeys known_;

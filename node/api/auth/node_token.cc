@@ -61,7 +61,7 @@ Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
     Caller caller = Caller::Forwarded(NodeId(claims->at("from").get<std::string>()),
                                       NamespaceId(claims->at("namespace").get<std::string>()),
                                       claims->at("key").get<std::string>(),
-                                      claims->value("key_nonce", ""));  // Older releases send none.
+                                      claims->at("key_nonce").get<std::string>());
     if (const auto first = used_.Use(std::string(token), now); !first) {
       return Fail(Code::kUnauthorized, "node token refused: {}", first.error().message);
     }

@@ -59,10 +59,9 @@ Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time
     ticket.port = claims->at("port").get<std::uint16_t>();
     ticket.takes_over = claims->at("take").get<bool>();
     ticket.user = claims->at("user").get<std::string>();
-    // The ticket of an older node has only the user.
-    const auto actor = claims->value("actor", std::array<std::string, 4>{ticket.user});
+    const auto actor = claims->at("actor").get<std::array<std::string, 4>>();
     ticket.actor = {actor[0], actor[1], actor[2], actor[3]};
-    ticket.key_nonce = claims->value("key_nonce", "");
+    ticket.key_nonce = claims->at("key_nonce").get<std::string>();
     return ticket;
   } catch (const json::exception&) {
     return Fail(Code::kUnauthorized, "ticket refused: a claim is missing");

@@ -33,7 +33,7 @@ struct Ticket {
   bool takes_over = false;  ///< the console from its present reader
   std::string user = {};    ///< namespace and key that asked for it, and the address they came from
   Actor actor = {};         ///< the same, for events
-  std::string key_nonce = {};  ///< of the actor's key; empty from older nodes
+  std::string key_nonce = {};  ///< of the actor's key
 
   /// "its console", "port 22": for messages.
   std::string Target() const;

@@ -12,7 +12,6 @@ namespace sf::api {
 namespace {
 
 constexpr int kUnauthorizedStatus = 401;
-constexpr int kUnknownMethodStatus = 405;
 
 /// The message in an error's body, or the beginning of a body in another format.
 std::string ErrorText(const std::string& body) {
@@ -48,12 +47,6 @@ http::Response ToResponse(HttpResponse answer) {
     }
   }
   return response;
-}
-
-Result<http::Response> KnownThere(const NodeId& node, http::Response answer) {
-  if (answer.status != 404 || ErrorText(answer.body) != "path not found") return answer;
-  return Fail(Code::kConflict,
-              "node {} runs an older release that does not support this; upgrade it first", node);
 }
 
 Result<std::string> ApiUrlOf(const ClusterView& cluster, const NodeId& node) {
@@ -112,7 +105,7 @@ Result<http::Response> Forward::Switch(const NodeId& node, const http::Request& 
   HttpSwitch answer = TRY(AskNode(node, free_, [&] { return SwitchProtocol(onward); }));
   std::string accepted = answer.response.head.Header("sec-websocket-accept");
   http::Response response = ToResponse(std::move(answer.response));
-  if (!answer.stream) return KnownThere(node, std::move(response));
+  if (!answer.stream) return response;
   response.headers = {{"Sec-WebSocket-Accept", std::move(accepted)}};
   response.tunnel = std::make_shared<http::Tunnel>();
   response.tunnel->target = std::move(answer.stream);
@@ -185,12 +178,6 @@ Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
   if (answer.head.status == kUnauthorizedStatus) {
     return Fail(Code::kUnavailable, "node {} rejected this node's credentials: {}", node,
                 ErrorText(answer.body));
-  }
-  if (answer.head.status == kUnknownMethodStatus) {
-    return Because(
-        Reason::kUpgradeNeeded,
-        Fail(Code::kConflict,
-             "node {} runs an older release that does not support this; upgrade it first", node));
   }
   return ToResponse(std::move(answer));
 }

@@ -79,7 +79,4 @@ class Forward {
 /// Makes another node's answer that of this node.
 http::Response ToResponse(HttpResponse answer);
 
-/// `answer`, unless `node` does not know the path. Then kConflict: its release is older.
-Result<http::Response> KnownThere(const NodeId& node, http::Response answer);
-
 }  // namespace sf::api

@@ -5,7 +5,6 @@
 #include <cctype>
 #include <set>
 
-#include "node/api/openapi/frozen_schemas.h"
 #include "node/api/openapi/schemas.h"
 #include "node/api/openapi/texts.h"
 #include "node/api/query_options.h"
@@ -152,12 +151,10 @@ ordered_json Components(Schemas& schemas) {
     responses[std::to_string(status)] = {{"description", text},
                                          {"content", ContentOfJson(error, example)}};
   }
-  ordered_json all = schemas.named();
-  all.update(ordered_json::parse(kFrozenSchemas).at("schemas"));
   const ordered_json token = {{"type", "http"}, {"scheme", "bearer"}, {"bearerFormat", "JWT"}};
   const ordered_json key = {
       {"type", "http"}, {"scheme", "basic"}, {"description", "The namespace and its key"}};
-  return {{"schemas", all},
+  return {{"schemas", schemas.named()},
           {"responses", responses},
           {"securitySchemes", {{"token", token}, {"key", key}}}};
 }

@@ -286,7 +286,7 @@ Answer Data(Context& api, const Call& call, const ByteRangeQuery& query) {
     const Replica there{stored.blob.uuid, static_cast<std::uint64_t>(location.bytes),
                         location.file_sha256};
     return Send(api, call, query, there, [&](Span span) {
-      // Older releases know no Range. Without a limit, a wrong size in the row shows.
+      // Without a limit, a wrong size in the row shows.
       http::Request part = call.request;
       part.body.clear();
       part.target = fmt::format("{}?offset={}", part.path, span.offset);

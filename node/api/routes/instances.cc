@@ -15,7 +15,6 @@
 #include "node/control/instances/refused_start.h"
 #include "node/control/instances/tags.h"
 #include "node/control/networks/interfaces.h"
-#include "node/store/features.h"
 #include "node/store/schema.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
@@ -108,8 +107,6 @@ Result<ChangeView> Change(Context& api, const Call& call, const InstanceUpdate& 
 
 Answer Rebuild(Context& api, const Call& call, const InstanceRebuild& request) {
   const Instance instance = TRY(Resolve(api, call));
-  // An older node would ignore the field, and rebuild the instance.
-  if (request.dry_run) TRY(api.store.nodes.CheckAllKnow(store::kChangeSchema));
   return AnswerWithSuccessor(api, call, request.dry_run, [&](control::Context& context) {
     return control::RebuildInstance(context, call.ToRequest(), instance);
   });
@@ -144,19 +141,13 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
                    control::CheckInstanceMetadata};
 }
 
-// A poweroff with "soft" is forwarded as poweroffsoft, because a node with an older release would
-// ignore the field and switch the instance off at once.
 Answer ChangePower(Context& api, const Call& call) {
   const Instance instance = TRY(Resolve(api, call));
-  std::string name = TRY(SplitPath(call.request.path)).back();
-  if (TRY(ReadRequest<PowerOffRequest>(call.body)).soft && name == "poweroff")
-    name = "poweroffsoft";
-  if (instance.node != api.self) {
-    http::Request request = call.request;
-    request.path = request.path.substr(0, request.path.rfind('/') + 1) + name;
-    request.target = request.path;
-    return api.forward.To(instance.node, {request, call.caller, call.names, call.body, call.rows});
-  }
+  const std::string name = TRY(SplitPath(call.request.path)).back();
+  // Ignoring this field would cut the power of a guest that was meant to shut down.
+  if (name == "poweroff" && TRY(ReadField<bool>(call.body, "soft")))
+    return WrongField("soft", "is not supported; to shut the guest down, use …/poweroffsoft");
+  if (instance.node != api.self) return api.forward.To(instance.node, call);
   const PowerCall& power =
       *std::ranges::find(kPowerCalls, std::string_view(name), &PowerCall::name);
   if (power.wanted != 1 || !CanBeRevived(instance)) TRY(CheckIsCreated(instance));

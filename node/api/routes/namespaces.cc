@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/api/resources.h"
+#include "node/base/release.h"
 #include "node/control/access/cleaning.h"
 #include "node/control/access/keys.h"
 #include "node/control/access/namespaces.h"
@@ -29,8 +30,7 @@ http::Response TooManyLogIns(const std::string& source) {
 Answer Welcome(Context& api, const Call& call, const Auth::Token& token) {
   SessionView session{.access_token = token.text,
                       .expires_in = token.lifetime.count(),
-                      .idempotency_key = true,
-                      .reasons = true,
+                      .release = ThisRelease(),
                       .key_name = token.caller.key_name,
                       .read_only = token.caller.read_only,
                       .manages_keys = !token.caller.HasLesserKey(),

@@ -105,8 +105,7 @@ PresentUsageView PresentUsage(const Instance& instance, const std::vector<UsageS
 }
 
 /// Asks the other nodes of `instances` in turn, so that the call takes only one slot for
-/// forwarding. Returns their entries by UUID. A node that is away or has an older release adds
-/// none.
+/// forwarding. Returns their entries by UUID. A node that is down adds none.
 std::map<std::string, PresentUsageView> UsageElsewhere(Context& api, const Call& call,
                                                        const std::vector<Instance>& instances) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);

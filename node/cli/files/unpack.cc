@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -71,19 +70,6 @@ std::optional<fs::path> InnerTarget(const fs::path& target, const fs::path& belo
 std::string ErrorOf(archive* failed) {
   const char* const text = archive_error_string(failed);
   return text == nullptr ? "unknown error" : text;
-}
-
-/// Knows the formats that nodes unpack: gzip, xz, bzip2, zstd, lz4, lzip and zip. The readers of
-/// libarchive would know them too, but each would add a library to sf.
-bool HasPackersSignature(const fs::path& file) {
-  // The second signature of zstd is a frame that pzstd writes first. lz4 has an older one as well.
-  constexpr std::string_view kSignatures[] = {
-      "\x1F\x8B\x08",     "\xFD\x37zXZ",      "BZh",  "\x28\xB5\x2F\xFD", "\x50\x2A\x4D\x18",
-      "\x04\x22\x4D\x18", "\x02\x21\x4C\x18", "LZIP", "PK\x03\x04"};
-  std::string beginning(8, '\0');
-  std::ifstream(file, std::ios::binary).read(beginning.data(), std::ssize(beginning));
-  return std::ranges::any_of(kSignatures,
-                             [&](std::string_view one) { return beginning.starts_with(one); });
 }
 
 /// Passes the harmless entries of one archive to a writer.
@@ -164,16 +150,6 @@ Result<void> CheckDestination(const fs::path& destination) {
   if (::access(folder.c_str(), W_OK) == 0) return {};
   return Fail(Code::kInvalid, "cannot write to the directory {}: {}", folder.string(),
               std::strerror(errno));
-}
-
-bool IsPacked(const fs::path& file) {
-  if (HasPackersSignature(file)) return true;
-  const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
-                                                                  &archive_read_free);
-  archive_read_support_format_tar(in.get());
-  archive_entry* entry = nullptr;
-  return archive_read_open_filename(in.get(), file.c_str(), kBlock) == ARCHIVE_OK &&
-         archive_read_next_header(in.get(), &entry) >= ARCHIVE_WARN && entry != nullptr;
 }
 
 Result<void> Unpack(int descriptor, const Arrival& arrival) {

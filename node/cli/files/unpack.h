@@ -22,9 +22,6 @@ struct Arrival {
 /// link.
 Result<void> CheckDestination(const std::filesystem::path& destination);
 
-/// Returns whether a local file is compressed, or is a tar or zip archive.
-bool IsPacked(const std::filesystem::path& file);
-
 /// Unpacks an untrusted tar archive.
 ///
 /// New files, folders and links arrive with their times, and with their modes less the umask.

@@ -56,7 +56,7 @@ void LabLock::Release() {
 
 Result<void> LabLock::Ask(const endpoints::Endpoint<ApplyLockRequest, void>& endpoint) {
   const auto began = Clock::now();
-  TRY(client_.Call(endpoint, {}, {holder_, client_.name_space()}, kAtNewerNode));
+  TRY(client_.Call(endpoint, {}, {holder_, client_.name_space()}));
   asked_ = began;
   return {};
 }

@@ -24,7 +24,6 @@ using nlohmann::json;
 struct Candidate {
   std::string uuid;
   json owner;
-  bool is_built_in = false;
 };
 using Candidates = std::multimap<std::string, Candidate>;  ///< The key is the name.
 
@@ -33,10 +32,7 @@ Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
   const auto add = [&found](const auto& view) {
     found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata)});
   };
-  for (const NetworkView& view : present.networks) {
-    if (kind == ObjectKind::kNetwork)
-      found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata), view.is_built_in()});
-  }
+  if (kind == ObjectKind::kNetwork) std::ranges::for_each(present.networks, add);
   if (kind == ObjectKind::kGroup) std::ranges::for_each(present.groups, add);
   for (const InstanceView& instance : present.instances) {
     if (kind == ObjectKind::kInstance && !instance.group_uuid) add(instance);
@@ -61,7 +57,6 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
     Candidates& among = own.contains(made.name) ? own : others;
     if (among.contains(made.name)) {
       const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
-      if (found.is_built_in) continue;  // An older sf has exported this built-in network.
       made.step.uuid = found.uuid;
       made.owner = found.owner;
       made.is_foreign = found.owner != lab && !wish.adopts;

@@ -133,14 +133,13 @@ class Runner {
   Result<Uuids> TakeBy(const LabStep& lab_step, const auto& create, const auto& update,
                        const endpoints::Operation& remove) {
     const DryRunStep& step = lab_step.step;
-    if (!step.uuid)
-      return Uuids{TRY(client_.CallWithJson(create, {}, step.request, kAtNewerNode)).uuid};
+    if (!step.uuid) return Uuids{TRY(client_.CallWithJson(create, {}, step.request)).uuid};
     if (lab_step.deletes()) return Delete(remove, step.kind, *step.uuid);
     // If the object has changed since the plan, the node destroys no more than the plan has shown.
     json request = step.request;
     request[KeyOf(&InstanceUpdate::replace)] =
         lab_step.change.loses_disks || lab_step.change.verdict == ChangeVerdict::kReplace;
-    return Uuids{TRY(client_.CallWithJson(update, {*step.uuid}, request, kAtNewerNode)).uuid};
+    return Uuids{TRY(client_.CallWithJson(update, {*step.uuid}, request)).uuid};
   }
 
   Result<Uuids> Delete(const endpoints::Operation& endpoint, ObjectKind kind,

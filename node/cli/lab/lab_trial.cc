@@ -33,8 +33,7 @@ Result<std::vector<StepOutcome>> AskForDryRun(ApiClient& client, const Document&
   std::set<std::string> refused;
   Result<std::vector<StepOutcome>> answer;
   TRY(WaitUntil(client, [&](Elapsed) {
-    answer = client.Call(endpoints::kTrySteps, {}, request,
-                         {.needs_newer_node = true, .caller_waits = WaitsForImage});
+    answer = client.Call(endpoints::kTrySteps, {}, request, {.caller_waits = WaitsForImage});
     if (answer || !IsAboutImage(answer.error())) return true;
     progress.Show(file.path, "fetching an image");
     return !WaitsForImage(answer.error()) && !refused.insert(answer.error().field).second;

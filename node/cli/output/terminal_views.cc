@@ -51,12 +51,6 @@ std::string DisksSection(const std::vector<DiskSpec>& disks, std::int64_t spare_
   return Section("Disks", rows, style);
 }
 
-/// Older nodes report no status.
-std::string StatusInWords(const InstanceView& instance) {
-  return Capitalised(
-      ToString(StatusOf(instance.state, instance.power_state, instance.error_message.has_value())));
-}
-
 std::string StopInWords(const InstanceView& instance) {
   if (!instance.stop_at) return "";
   const bool has_come = *instance.stop_at <= static_cast<double>(std::time(nullptr));
@@ -94,7 +88,7 @@ Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePo
     published.push_back(
         fmt::format("{}:{} to {}{}", port.address, port.port, port.to, OnlyFrom(port.from)));
   return {{"Name", instance.name},
-          {"State", StatusInWords(instance)},
+          {"State", Capitalised(ToString(instance.status))},
           {"Error", instance.error_message},
           {"Addresses", instance.interfaces, Format::kAddresses},
           {"Floating address", RestrictedAddresses(instance)},
@@ -219,7 +213,7 @@ Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string
   const auto describe = [](const InstanceView& instance) -> Cells {
     return {{"UUID", instance.uuid},
             {"NAME", instance.name},
-            {"STATE", StatusInWords(instance)},
+            {"STATE", Capitalised(ToString(instance.status))},
             {"NAMESPACE", instance.name_space},
             {"CPUS", instance.cpus},
             {"MEMORY", MemoryInWords(instance.memory_mb)},

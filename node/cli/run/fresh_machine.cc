@@ -15,7 +15,6 @@
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/stored_images.h"
-#include "node/client/older_nodes.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
@@ -31,7 +30,8 @@ void TellRefusedNames(ApiClient& client, const std::string& network) {
   std::this_thread::sleep_for(1s);  // The node records the last refusals within this time.
   for (const EventView& event :
        client.Call(endpoints::kListNetworkEvents, {network}).value_or(std::vector<EventView>())) {
-    if (client::IsRefusalOfNames(event)) Warn("--reach: " + event.message);
+    if (event.extra.contains(KeyOf(&RefusalExtra::refused_names)))
+      Warn("--reach: " + event.message);
   }
 }
 
@@ -75,10 +75,6 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
   if (!is_taken) member.instance = TRY(machine->Create());
   machine->guest_.instance = member.instance;
   machine->lease_.emplace(client, member.instance, own.keep);
-  if (!own.keep && !member.instance.lease)
-    return Fail(
-        Code::kConflict,
-        "this node runs an older release that does not support leases; upgrade it, or use --keep");
   if (const auto& stop_at = member.instance.stop_at) {
     Warn(fmt::format(
         "{} will be stopped in {}, even if the job still runs, because it is kept and its "
@@ -127,7 +123,7 @@ Result<InstanceView> FreshMachine::Create() {
     auto made = has_own_network ? CreateWithNetwork(body) : CreateDespiteOutage(client_, body);
     if (made) return made;
     Error& refusal = made.error();
-    const Shortage shortage = client::ShortageOf(refusal);
+    const Shortage shortage = refusal.shortage;
     if (job_.wait && shortage == Shortage::kPermanent) refusal.message += "; waiting will not help";
     if (!IsTemporary(shortage)) return made;
     // A job waits for a device also without the flag.
@@ -145,13 +141,9 @@ Result<InstanceView> FreshMachine::CreateWithNetwork(json body) {
   json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
                         {{"name", {job_.name}}, {"reach", All(job_.given, "reach")}}));
   if (body.contains("namespace")) own["namespace"] = body["namespace"];
-  std::string answer;
-  network_ = TRY(client_.CallWithJson(endpoints::kCreateNetwork, {}, own, {.text = &answer})).uuid;
+  network_ = TRY(client_.CallWithJson(endpoints::kCreateNetwork, {}, own)).uuid;
   body["network"].push_back({{"network_uuid", network_}});
-  auto made =
-      json::parse(answer).contains(KeyOf(&NetworkView::reach))
-          ? CreateDespiteOutage(client_, body)
-          : Fail(Code::kConflict, "this node runs an older release that does not support --reach");
+  auto made = CreateDespiteOutage(client_, body);
   // The cluster deletes the network once the machine is gone.
   const auto deleted = OutlastOutage(
       client_, [this] { return client_.Call(endpoints::kDeleteNetwork, {network_}); });

@@ -13,7 +13,6 @@
 #include "node/cli/run/outage.h"
 #include "node/cli/run/waiter.h"
 #include "node/cli/verbs/instance_request.h"
-#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/endpoints/instances.h"
@@ -59,8 +58,8 @@ bool LacksAgent(ApiClient& client, const GroupView& group) {
   if (group.ready == "agent") return false;
   return std::ranges::any_of(group.members, [&](const GroupMemberView& member) {
     const auto shown = client.Call(endpoints::kGetInstance, {member.uuid});
-    return shown && shown->agent_state == kAgentNoContact &&
-           LoginOf(client, *shown).boot == BootState::kComplete;
+    return shown && shown->agent_state == kAgentNoContact && shown->login &&
+           shown->login->boot == BootState::kComplete;
   });
 }
 
@@ -125,7 +124,7 @@ class MemberWaiter {
     };
     if (group.keep == 0) return fail("the group is set to keep 0 members");
     FindShortage(group);
-    const Shortage shortage = client::ShortageOf(lack_);
+    const Shortage shortage = lack_.shortage;
     if (shortage == Shortage::kPermanent && group.members.empty()) return fail(lack_.message);
     if (IsTemporary(shortage) || !group.problem) was_sound_ = waited();
     if (IsTemporary(shortage))

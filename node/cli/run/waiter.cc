@@ -8,7 +8,6 @@
 
 #include "node/cli/output/output.h"
 #include "node/cli/output/terminal.h"
-#include "node/client/older_nodes.h"
 #include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
@@ -32,7 +31,7 @@ Result<void> Waiter::Pause(const Error& refusal) {
   if (waited() >= limit_) {
     return Fail(refusal.code, "{}; gave up after {} s, see --wait", refusal.message, limit_ / 1s);
   }
-  const Shortage shortage = client::ShortageOf(refusal);
+  const Shortage shortage = refusal.shortage;
   if (std::exchange(announced_, shortage) != shortage)
     fmt::print(stderr, "sf: {}; waiting for {}\n", Printable(refusal.message),
                AwaitedResource(shortage));
@@ -49,12 +48,11 @@ Result<void> Waiter::Pause(const Error& refusal) {
 
 Result<void> CheckResources(ApiClient& client, nlohmann::json request) {
   request["dry_run"] = true;
-  const auto tried = client.CallForText(
-      endpoints::kCreateInstance, {}, std::move(request),
-      {.needs_newer_node = true, .caller_waits = [](const Error&) { return true; }});
+  const auto tried = client.CallForText(endpoints::kCreateInstance, {}, std::move(request),
+                                        {.caller_waits = [](const Error&) { return true; }});
   if (tried) return {};
   const Error& error = tried.error();
-  if (error.code != Code::kUnavailable && client::ShortageOf(error) == Shortage::kUnset) return {};
+  if (error.code != Code::kUnavailable && error.shortage == Shortage::kUnset) return {};
   return tl::unexpected(error);
 }
 

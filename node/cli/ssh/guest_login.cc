@@ -10,7 +10,6 @@
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
-#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/error.h"
@@ -176,10 +175,6 @@ Result<void> CheckRuns(const InstanceView& instance) {
               instance.error_message ? ": " + *instance.error_message : "");
 }
 
-LoginView LoginOf(ApiClient& client, const InstanceView& instance) {
-  return instance.login ? *instance.login : LoginOnOlderNode(client, instance.uuid);
-}
-
 std::string KnownHosts(const std::string& alias, const LoginView& login) {
   std::string lines;
   for (const std::string& key : login.host_keys) lines += fmt::format("{} {}\n", alias, key);
@@ -204,7 +199,7 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
     const bool is_built = !IsUnderConstruction(guest.instance.state);
     if (is_built) {
       TRY(CheckRuns(guest.instance));
-      guest.login = LoginOf(client, guest.instance);
+      guest.login = guest.instance.login.value_or(LoginView());
       const bool has_keys =
           guest.login.boot == BootState::kComplete && !guest.login.host_keys.empty();
       const std::string failure = WhyBootFailed(client, guest);

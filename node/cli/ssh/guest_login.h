@@ -16,9 +16,6 @@ namespace sf::cli {
 /// Returns kConflict, with the state of `instance`, unless it runs.
 Result<void> CheckRuns(const InstanceView& instance);
 
-/// Returns the login of `instance`.
-LoginView LoginOf(ApiClient& client, const InstanceView& instance);
-
 /// Returns the lines for a known_hosts file.
 std::string KnownHosts(const std::string& alias, const LoginView& login);
 

@@ -39,7 +39,7 @@ Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
     guests.clear();
     for (const InstanceView& instance :
          TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(client.name_space())))) {
-      if (IsListed(instance)) guests.push_back({instance, LoginOf(client, instance)});
+      if (IsListed(instance)) guests.push_back({instance, instance.login.value_or(LoginView())});
     }
     const auto is_awaited = [&](const Guest& guest) {
       return waited < PatienceWith(client, guest);

@@ -27,15 +27,14 @@ Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style sty
   std::string answer;
   PasswordView made;
   const auto request = [&]() -> Result<AgentOperationView> {
-    made = TRY(client.Call(endpoints::kSetPassword, {Text(given, "instance")}, {},
-                           {.needs_newer_node = true, .text = &answer}));
+    made =
+        TRY(client.Call(endpoints::kSetPassword, {Text(given, "instance")}, {}, {.text = &answer}));
     return client.Call(endpoints::kGetAgentOperation, {made.operation_uuid});
   };
   const CommandResult result = TRY(RunOperation(client, request)).result;
   if (result.return_code.value_or(0) != 0)
     return Fail(Code::kConflict, "cannot set the password in the guest: {}", result.errors);
   json shown = json::parse(answer);
-  // The command of an older node does not name the user.
   if (const std::string user(Trimmed(result.output)); IsLoginUser(user)) {
     Hint("this is the password for user " + user);
     shown["user"] = user;

@@ -21,10 +21,6 @@ namespace {
 
 using nlohmann::json;
 
-bool NeedsUpgrade(const Result<AgentOperationView>& asked) {
-  return !asked && asked.error().reason == Reason::kUpgradeNeeded;
-}
-
 /// Runs test(1) in the guest. With --async continue, sf cannot wait for that, and assumes false.
 Result<bool> TestInGuest(ApiClient& client, const Arguments& given, std::string_view test,
                          const std::string& path) {
@@ -102,9 +98,8 @@ Result<AgentOperationView> AskToPut(ApiClient& client, const FileToPut& file) {
   if (!std::filesystem::is_regular_file(file.source, ignored)) return PutAsBlob(client, file);
   const auto content = ReadWhole(file.source, kMaxInlineBytes);
   if (!content) return PutAsBlob(client, file);
-  auto asked = client.Call(endpoints::kWriteGuestFile, {file.instance},
-                           {file.target, EncodeBase64(*content), file.mode});
-  return NeedsUpgrade(asked) ? PutAsBlob(client, file) : std::move(asked);
+  return client.Call(endpoints::kWriteGuestFile, {file.instance},
+                     {file.target, EncodeBase64(*content), file.mode});
 }
 
 Result<Outcome> UploadToGuest(ApiClient& client, const Arguments& given, Style style) {
@@ -124,14 +119,11 @@ Result<AgentOperationView> AskToGet(ApiClient& client, const Arguments& given, S
   const client::Names instance = {Text(given, "instance")};
   const GetFileRequest request{Text(given, "source")};
   // Scripts may expect a content_blob in the JSON.
-  if (style != Style::kJson) {
-    auto asked = client.Call(endpoints::kReadGuestFile, instance, request);
-    if (!NeedsUpgrade(asked)) return asked;
-  }
+  if (style != Style::kJson) return client.Call(endpoints::kReadGuestFile, instance, request);
   return client.Call(endpoints::kGetGuestFile, instance, request);
 }
 
-/// An older node or agent reports no mode. If the guest does not tell it either, the file is
+/// An older agent reports no mode. If the guest does not tell it either, the file is
 /// private.
 Result<unsigned> ModeToDownload(ApiClient& client, const Arguments& given,
                                 const CommandResult& fetched) {

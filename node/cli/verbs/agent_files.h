@@ -3,7 +3,7 @@
 
 #include "node/cli/args/verb.h"
 
-// Small files travel inline. Larger ones are blobs, and so are all while a node is older.
+// Small files travel inline. Larger ones are blobs.
 namespace sf::cli {
 
 Verb AgentUploadVerb();

@@ -30,7 +30,7 @@ Result<Document> ReadLab(ApiClient& client, const std::string& path) {
   const auto bytes = ReadWhole(path == "-" ? "/dev/stdin" : path, kLargestDocument);
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
   Document file = TRY(ParseYaml(path, *bytes));
-  TRY(CheckLab(file, TRY(client.Call(endpoints::kGetApiDescription, {}, {}, kAtNewerNode))));
+  TRY(CheckLab(file, TRY(client.Call(endpoints::kGetApiDescription))));
   return file;
 }
 

@@ -160,10 +160,8 @@ Result<Outcome> ListSnapshotsOfInstance(ApiClient& client, const Arguments& give
     view.columns.push_back({"FLUSHED", &SnapshotView::flushed});
   const std::string table = Render(view, style, answer);
   if (style != Style::kPretty) return Outcome{table};
-  const auto named = client.Call(endpoints::kListNamedSnapshots, {instance}, {}, {.text = &answer});
-  if (!named && named.error().reason != Reason::kUpgradeNeeded)
-    return tl::unexpected(named.error());
-  if (!named || named->empty()) return Outcome{table};
+  if (TRY(client.Call(endpoints::kListNamedSnapshots, {instance}, {}, {.text = &answer})).empty())
+    return Outcome{table};
   return Outcome{TRY(RenderNamedSnapshots(answer, style)) + (unnamed.empty() ? "" : "\n" + table)};
 }
 

@@ -105,8 +105,6 @@ std::string InWords(const json& value) {
 
 /// On a terminal, also prints the fields that change.
 Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) {
-  // An older node would ignore the image.
-  if (Has(given, "image")) TRY(client.Call(endpoints::kListImageNames, {}, {}, kAtNewerNode));
   TRY(UploadLocalImages(client, body));
   Nest(body);
   if (::isatty(STDERR_FILENO) == 0 || !body.contains("instance")) return {};

@@ -11,7 +11,6 @@
 
 #include "node/base/text.h"
 #include "node/cli/files/download.h"
-#include "node/cli/files/unpack.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/stored_images.h"
@@ -89,8 +88,7 @@ std::vector<std::string> ImageNames(ApiClient& client) {
 Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style style) {
   std::string answer;
   std::vector<ListedImage> listed;
-  for (const ImageView& image :
-       TRY(AllImages(client, {.needs_newer_node = true, .text = &answer}))) {
+  for (const ImageView& image : TRY(AllImages(client, {.text = &answer}))) {
     listed.push_back({image, UsersInWords(image)});
     if (style == Style::kPretty) listed.back().origin = OriginInWords(image);
   }
@@ -124,8 +122,8 @@ Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
 Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
   const std::string origin = "file " + std::filesystem::path(file).filename().string();
   const auto add = [&](const std::string& upload) {
-    auto named = NameImage(
-        client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}}, IsPacked(file));
+    auto named =
+        NameImage(client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}});
     if (!named && named.error().code == Code::kNotFound)
       named.error().message +=
           "; if a response was lost, the image may already have been added: see sf image show " +

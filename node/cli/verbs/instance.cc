@@ -95,28 +95,12 @@ View InstanceRecord() {
               {"Interfaces", &InstanceView::interfaces, InterfaceColumns()}}));
 }
 
-/// An older node ignores the filters, and a script might then delete all instances.
-Result<void> CheckIsFiltered(ApiClient& /*client*/, const Arguments& given,
-                             const std::string& answer) {
-  if (!Has(given, "name") && !Has(given, "tag")) return {};
-  for (const InstanceView& instance : TRY(ParseAnswer<std::vector<InstanceView>>(answer))) {
-    if ((Has(given, "name") && instance.name != Trimmed(Text(given, "name"))) ||
-        (Has(given, "tag") && !HasTag(instance.metadata, Text(given, "tag"))))
-      return Fail(Code::kConflict,
-                  "the node runs an older release that ignores --name and --tag; upgrade it");
-  }
-  return {};
-}
-
 Verb ListInstancesVerb() {
-  Verb verb =
-      MakeVerb("list", endpoints::kListInstances, "List instances.", "list", InstanceTable(),
-               {{"-a,--all", "include deleted instances", &InstanceQuery::all, Type::kSwitch},
-                {"--name", "only instances with this name", &InstanceQuery::name},
-                {"--tag", "only instances with this tag in their metadata", &InstanceQuery::tag},
-                ChildrenFlag()});
-  verb.follow = &CheckIsFiltered;
-  return verb;
+  return MakeVerb("list", endpoints::kListInstances, "List instances.", "list", InstanceTable(),
+                  {{"-a,--all", "include deleted instances", &InstanceQuery::all, Type::kSwitch},
+                   {"--name", "only instances with this name", &InstanceQuery::name},
+                   {"--tag", "only instances with this tag in their metadata", &InstanceQuery::tag},
+                   ChildrenFlag()});
 }
 
 Verb ShowInstanceVerb() {

@@ -18,7 +18,6 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
 #include "node/cli/verbs/stored_images.h"
-#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/nodes.h"
@@ -324,17 +323,13 @@ Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
-  // An older node would ignore these, and make an ordinary machine.
-  if (Has(given, "device") || Has(given, "windows"))
-    TRY(client.Call(endpoints::kListDevices, {}, {}, kAtNewerNode));
   HintAtSecondDisk(given, body["disk"]);
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
   if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone))
     AddOwnKey(body);
-  if (!body["network"].empty()) return {};
-  body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
-  return MakeDefaultNetworkOnOlderNode(client, body.value("namespace", client.name_space()));
+  if (body["network"].empty()) body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
+  return {};
 }
 
 Result<json> InstanceChange(const Arguments& given) {

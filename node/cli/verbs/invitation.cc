@@ -12,7 +12,6 @@
 #include "node/cli/client.h"
 #include "node/cli/verbs/login.h"
 #include "node/cli/verbs/quota_flags.h"
-#include "node/client/older_nodes.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/service.h"
 
@@ -36,11 +35,6 @@ Result<std::string> AuthoritiesToPin(ApiClient& client) {
 Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name,
                                       const InvitationRequest& request, std::string& answer) {
   auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
-  if (!made && made.error().reason == Reason::kUpgradeNeeded && !request.limits &&
-      !request.parent) {
-    made = InviteOnOlderNode(client, name, request);
-    if (made) answer = JsonText(ToApi(*made));
-  }
   if (made || made.error().code != Code::kNotFound || request.parent) return made;
   return Fail(Code::kUnauthorized, "only the system namespace may do this");
 }

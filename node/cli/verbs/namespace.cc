@@ -11,7 +11,6 @@
 #include "node/cli/verbs/invitation.h"
 #include "node/cli/verbs/keys.h"
 #include "node/cli/verbs/quota_flags.h"
-#include "node/client/older_nodes.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
@@ -217,8 +216,6 @@ Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
     if (Has(given, key)) request.name_space = Text(given, key);
   }
   auto cleaned = client.Call(endpoints::kCleanNamespace, {}, request);
-  if (!cleaned && cleaned.error().reason == Reason::kUpgradeNeeded)
-    cleaned = CleanOnOlderNode(client, request);
   if (!cleaned) return tl::unexpected(cleaned.error());
   if (client.patience().count() > 0 && !cleaned->instances.empty()) {
     if (request.children) {  // Their instances are in other namespaces.

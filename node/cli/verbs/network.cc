@@ -54,27 +54,6 @@ Result<json> NetworkRequest(const Arguments& given) {
   return body;
 }
 
-Result<void> CheckIsObeyed(ApiClient& client, const Arguments& given, const std::string& answer) {
-  const auto made = TRY(ParseAnswer<NetworkView>(answer));
-  if (Has(given, "bridge") && !made.bridge) {
-    const bool is_deleted = client.Call(endpoints::kDeleteNetwork, {made.uuid}).has_value();
-    return Fail(
-        Code::kConflict,
-        "this node runs an older release without --bridge, and created a mesh network instead{}",
-        is_deleted ? ", which has been deleted: upgrade all nodes" : ": delete it");
-  }
-  if (Has(given, "ipv6") && !made.ipv6)
-    return Fail(
-        Code::kConflict,
-        "this node runs an older release, and created the network without --ipv6: delete it");
-  if (json::parse(answer).contains(KeyOf(&NetworkView::any_address)) ||
-      !(Has(given, "reach") || Has(given, "any-address")))
-    return {};
-  return Fail(Code::kConflict,
-              "this node runs an older release, and created the network without --reach and "
-              "--any-address: delete it");
-}
-
 /// Says on standard error that a network in use is deleted with the last of its instances.
 Result<void> TellWaiting(ApiClient&, const Arguments& given, const std::string& answer) {
   const auto network = TRY(ParseAnswer<NetworkView>(answer));
@@ -252,7 +231,6 @@ Noun NetworkNoun() {
        PingVerb(), EventsVerb("network", endpoints::kListNetworkEvents, "events front"),
        SetMetadataVerb("network", endpoints::kNetworkMetadata, "set-metadata front owner ops"),
        DeleteMetadataVerb("network", endpoints::kNetworkMetadata, "delete-metadata front owner")}};
-  std::ranges::find(noun.verbs, "create", &Verb::name)->follow = &CheckIsObeyed;
   std::ranges::move(DnsVerbs(), std::back_inserter(noun.verbs));
   return noun;
 }

@@ -169,8 +169,6 @@ Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
   const auto left = client.Call(endpoints::kGetNodeContents, {node});
   if (left) NameRestorable(client, left->instances);
   if (!MayAsk(given)) return {};
-  if (!left && left.error().reason == Reason::kUpgradeNeeded)
-    return Confirm(fmt::format("This deletes {} with all its instances.", node));
   if (!left) return tl::unexpected(left.error());
   std::vector<std::string> instances, files, losses;
   instances.reserve(left->instances.size());

@@ -22,7 +22,7 @@ Result<ChangeView> TryRebuild(ApiClient& client, const Arguments& given,
                               const endpoints::Operation& endpoint, json body) {
   body[KeyOf(&InstanceRebuild::dry_run)] = true;
   return ParseAnswer<ChangeView>(
-      TRY(client.CallForText(endpoint, {Text(given, "instance")}, body, kAtNewerNode)));
+      TRY(client.CallForText(endpoint, {Text(given, "instance")}, body)));
 }
 
 /// Asks the `question`, and adds what the `change` does to the present disks.
@@ -46,11 +46,9 @@ Result<void> ConfirmRebuild(ApiClient& client, const Arguments& given, const Cha
 }
 
 Result<void> ConfirmFreshDisks(ApiClient& client, const Arguments& given, const json& body) {
-  const auto change = TryRebuild(client, given, endpoints::kRebuildInstance, body);
-  if (!change && change.error().reason != Reason::kUpgradeNeeded)
-    return tl::unexpected(change.error());
+  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kRebuildInstance, body));
   const std::string& instance = Text(given, "instance");
-  return ConfirmRebuild(client, given, change.value_or(ChangeView()),
+  return ConfirmRebuild(client, given, change,
                         fmt::format("All data on the disks of {} will be lost. To keep it: {}.",
                                     instance, WayToKeepData(instance)));
 }

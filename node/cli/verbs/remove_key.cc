@@ -50,7 +50,7 @@ Result<std::string> RequestRemoval(ApiClient& client, const std::string& ref,
                                    const KeyRemovalRequest& request, Removed& removed) {
   std::optional<std::string> operation;
   const auto ask = [&]() -> Result<bool> {
-    const auto removal = TRY(client.Call(endpoints::kRemoveSshKey, {ref}, request, kAtNewerNode));
+    const auto removal = TRY(client.Call(endpoints::kRemoveSshKey, {ref}, request));
     removed.from_settings = removed.from_settings || removal.was_in_settings;
     removed.keys.insert(removal.removed_keys.begin(), removal.removed_keys.end());
     operation = removal.operation_uuid;

@@ -95,7 +95,7 @@ Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, St
 Result<Guest> FindGuest(ApiClient& client, const Arguments& given) {
   Guest guest;
   guest.instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
-  guest.login = LoginOf(client, guest.instance);
+  guest.login = guest.instance.login.value_or(LoginView());
   return guest;
 }
 

@@ -35,7 +35,6 @@ void ListApiFields(ListedNode& node, auto field) {
   field("room", node.room, {});
 }
 
-/// An older node does not report the time.
 std::string DescribeLastSave(std::optional<double> saved_at) {
   if (!saved_at) return "";
   if (*saved_at == 0) return "Saved:      never; run sudo sf-node backup --to DIRECTORY\n";

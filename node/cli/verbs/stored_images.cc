@@ -12,7 +12,6 @@
 #include "node/cli/files/upload.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
-#include "node/client/older_nodes.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/error.h"
 #include "node/types/image_name.h"
@@ -48,11 +47,11 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
 }  // namespace
 
 Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::string* text) {
-  return client.Call(endpoints::kGetImage, {name}, {}, {.needs_newer_node = true, .text = text});
+  return client.Call(endpoints::kGetImage, {name}, {}, {.text = text});
 }
 
 Result<void> CheckNewImageName(ApiClient& client, const std::string& name) {
-  const auto short_names = TRY(client.Call(endpoints::kListImageNames, {}, {}, kAtNewerNode));
+  const auto short_names = TRY(client.Call(endpoints::kListImageNames));
   return CheckImageName(name, std::ranges::count(short_names, Lowered(name), &ImageView::name) > 0);
 }
 
@@ -68,8 +67,7 @@ Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url) {
   return artifact;
 }
 
-Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request,
-                       bool is_packed) {
+Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request) {
   const client::CallOptions waiting_here{.caller_waits = [](const Error&) { return true; }};
   Elapsed answered{};
   bool is_first = true;
@@ -79,10 +77,6 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
     const auto added = client.Call(endpoints::kAddImage, {name}, request, waiting_here);
     if (added) return true;
     const Error& error = added.error();
-    if (error.reason == Reason::kUpgradeNeeded) {
-      TRY(AddImageOnOlderNode(client, name, request, is_packed));
-      return true;
-    }
     // The first answer may tell of an earlier inspection, which the call has started again.
     const bool is_retried = std::exchange(is_first, false) && error.reason == Reason::kInError;
     if (error.code == Code::kNotReady || is_retried) {

@@ -23,8 +23,7 @@ Result<void> CheckNewImageName(ApiClient& client, const std::string& name);
 Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url);
 
 /// Makes `name` mean the file of `request`, and waits while the cluster inspects that.
-Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request,
-                       bool is_packed = false);
+Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request);
 
 /// Deletes an artifact that was only a step on the way to a name. A failure is a warning.
 void DeleteInterimArtifact(ApiClient& client, const std::string& uuid);

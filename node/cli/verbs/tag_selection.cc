@@ -13,17 +13,17 @@
 namespace sf::cli {
 namespace {
 
-/// An older node ignores a filter that it does not know, so sf applies the tag itself.
 Result<std::vector<InstanceView>> ListTagged(ApiClient& client, const std::string& tag,
                                              bool with_children) {
   const std::string own = client.name_space();
   auto query = In<InstanceQuery>(own);
   query.children = with_children;
+  query.tag = tag;
   auto instances = TRY(client.Call(endpoints::kListInstances, {}, query));
   std::erase_if(instances, [&](const InstanceView& one) {
     const bool is_in_scope =
         one.name_space == own || (with_children && one.name_space.starts_with(own + "."));
-    return !is_in_scope || !HasTag(one.metadata, tag) || IsEnding(one.state);
+    return !is_in_scope || IsEnding(one.state);
   });
   return instances;
 }

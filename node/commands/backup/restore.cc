@@ -14,12 +14,14 @@
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
-#include "node/store/features.h"
 #include "node/store/store.h"
 #include "node/store/tombstones.h"
 
 namespace sf {
 namespace {
+
+constexpr int kFirstSchemaWithDeadlines = 20;
+constexpr int kFirstSchemaWithGroups = 21;
 
 /// A database that was empty lacks the rows about itself, without which no machine can join. This
 /// node's files have their content.
@@ -83,18 +85,8 @@ Result<void> RestoreDatabase(const Invocation& invocation) {
   const auto store = OpenStore(invocation.config);
   TRY(PutAuthorityBack(invocation.config, *store, head));
   if (IsOwnDatabase(invocation.config)) TRY(RepublishDatabase(invocation.config, *store));
-  const bool has_deadlines = head.schema >= store::kSharingSchema;
-  if (has_deadlines) TRY(store::DistrustDeadlines(store->database));
-  if (head.schema >= store::kGroupSchema) TRY(store->groups.DistrustMembers());
-  const std::string older =
-      has_deadlines ? TRY(store->nodes.OlderThan(store::kLostFoundSchema)) : "all";
-  if (!older.empty()) {
-    fmt::print(
-        stderr,
-        "Warning: these nodes ran an older release at the time of the backup: {}. Such a release "
-        "deletes the disks of all newer instances. Upgrade each node before you start it.\n",
-        older);
-  }
+  if (head.schema >= kFirstSchemaWithDeadlines) TRY(store::DistrustDeadlines(store->database));
+  if (head.schema >= kFirstSchemaWithGroups) TRY(store->groups.DistrustMembers());
   if (!TRY(store->cluster.GetOrEmpty(store::kNotifications)).empty())
     fmt::print("Notifications are on. If this is a drill, first run here: sf-node notify --off\n");
   fmt::print("Restored cluster {} as of {} (schema version {}). Start its nodes.\n",

@@ -48,7 +48,6 @@ Result<void> CloseDatabase(const Config& config) {
     return Fail(Code::kConflict,
                 "run this on a machine with a replica of the database that sf-node setup created");
   const auto store = OpenStore(config);
-  TRY(store->nodes.CheckAllKnow(store::kPublicSchema));
   TRY(store->cluster.AddToList(store::kDatabaseClients, kAllNodes));
   fmt::print(
       "Within 10 s, all replicas will admit only nodes. To admit other hosts: sudo sf-node "

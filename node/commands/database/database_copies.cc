@@ -125,9 +125,9 @@ Result<void> CheckMayGoOnAlone(const Config& config, const std::vector<Copy>& co
     if (!other->at) continue;
     if (IsBehind(*own->at, *other->at))
       return Fail(Code::kConflict, "{} has newer changes: run this command there", other->ip);
-    const auto& ours = own->at->precedence;
-    const auto& theirs = other->at->precedence;
-    const bool comes_first = ours && theirs && ours != theirs ? theirs > ours : other < own;
+    const int ours = own->at->precedence;
+    const int theirs = other->at->precedence;
+    const bool comes_first = ours != theirs ? theirs > ours : other < own;
     if (comes_first && own->change() >= 0 && ToText(*other->at) == ToText(*own->at)) {
       return Fail(Code::kConflict,
                   "{} has the same changes and takes precedence: run this command there",
@@ -181,7 +181,6 @@ Result<void> EncryptDatabase(const Config& config) {
         "run this on a machine with a database replica; for an external database, set SQL_TLS_CA");
   }
   const auto store = OpenStore(config);
-  TRY(store->nodes.CheckAllKnow(store::kEncryptionSchema));
   const auto copies = AskAll(config);
   if (copies.size() > 1 && !std::ranges::all_of(copies, &Copy::synced)) return ShowDatabase(config);
   // The file of the shared identity also has its key, which a client ignores.

@@ -17,16 +17,14 @@
 namespace sf {
 namespace {
 
-Result<void> CheckCanMove(const Config& config, store::Store& store) {
+Result<void> CheckCanMove(const Config& config) {
   TRY(CheckCanChangeServices());
   TRY(RecallSecrets(config));
   if (IsOwnDatabase(config)) {
     return Fail(Code::kConflict,
                 "the database already runs on the cluster's nodes: see sf-node database");
   }
-  const auto known = store.nodes.CheckAllKnow(store::kMoveSchema);
-  // An interrupted move has set the tables aside.
-  return known || known.error().code == Code::kUnavailable ? Result<void>() : known;
+  return {};
 }
 
 /// In a file, which is checked before it is used.
@@ -61,7 +59,7 @@ Result<void> MoveRows(const Config& from, store::Store& old, const Config& to) {
 Result<void> MoveDatabase(const Invocation& invocation) {
   const Config& config = invocation.config;
   const auto old = OpenStore(config);
-  TRY(CheckCanMove(config, *old));
+  TRY(CheckCanMove(config));
   Config here = config;
   here.sql = TRY(PlanOwnDatabase(config));
   auto done = StartOwnDatabase(here);

@@ -18,11 +18,9 @@ namespace sf {
 namespace {
 
 constexpr std::chrono::seconds kAnswerWithin{2};
-// These are headers, because older releases parse the body strictly.
 constexpr const char* kEndedHeader = "x-ended-histories";
 constexpr const char* kPrecedenceHeader = "x-precedence";
 constexpr const char* kLatencyHeader = "x-write-latency-ms";
-/// Older releases ignore a body that is no position.
 constexpr std::pair<ReplicaState, const char*> kStateNames[] = {
     {ReplicaState::kNoPosition, "no position"},
     {ReplicaState::kSynced, "synced"},
@@ -79,7 +77,8 @@ Result<std::vector<DatabasePeer>> AskDatabasePeers(const std::vector<std::string
     if (const auto position = ParseDatabasePosition(answer ? answer->body : "")) {
       peer.stopped_at = *position;
       peer.stopped_at->ended = answer->head.Header(kEndedHeader);
-      peer.stopped_at->precedence = ToNumber<int>(answer->head.Header(kPrecedenceHeader));
+      peer.stopped_at->precedence =
+          ToNumber<int>(answer->head.Header(kPrecedenceHeader)).value_or(0);
     } else {
       // Galera's port would prove nothing: it is also open while a copy still looks for others.
       peer.runs = DatabaseRuns(ip);
@@ -105,16 +104,10 @@ DatabaseStart HowToStart(const std::string& ip, const DatabasePosition& position
   if (std::ranges::any_of(peers, &DatabasePeer::runs)) return DatabaseStart::kJoin;
   if (!std::ranges::all_of(peers, [](const auto& peer) { return peer.stopped_at.has_value(); }))
     return DatabaseStart::kWait;
-  // An older release goes by the address alone, and all replicas must make the same choice.
-  const bool all_have_precedence =
-      position.precedence && std::ranges::all_of(peers, [](const DatabasePeer& peer) {
-        return peer.stopped_at->precedence.has_value();
-      });
   const bool is_last = std::ranges::all_of(peers, [&](const DatabasePeer& peer) {
     const DatabasePosition& other = *peer.stopped_at;
     if (ToText(other) != ToText(position)) return IsBehind(other, position);
-    if (all_have_precedence && other.precedence != position.precedence)
-      return other.precedence < position.precedence;
+    if (other.precedence != position.precedence) return other.precedence < position.precedence;
     return peer.ip < ip;
   });
   return is_last && position.history != kNoHistory ? DatabaseStart::kBegin : DatabaseStart::kWait;
@@ -141,10 +134,9 @@ std::string DescribeWait(const std::string& ip, const DatabasePosition& position
 }
 
 void PositionServer::Report(const DatabasePosition& position) {
-  Answer answer{ToText(position), {{kEndedHeader, position.ended}}};
-  if (position.precedence)
-    answer.headers.emplace_back(kPrecedenceHeader, std::to_string(*position.precedence));
-  answer_.Write(std::move(answer));
+  answer_.Write(
+      {ToText(position),
+       {{kEndedHeader, position.ended}, {kPrecedenceHeader, std::to_string(position.precedence)}}});
 }
 
 void PositionServer::Report(ReplicaState state, std::chrono::milliseconds write_latency) {

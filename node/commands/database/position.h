@@ -29,8 +29,7 @@ struct DatabasePosition {
   std::int64_t change = 0;  ///< the number of its last change
   /// The histories that `sf-node database recover` ended before this one began, with spaces.
   std::string ended = {};
-  /// See PrecedenceOf(). Older releases report none.
-  std::optional<int> precedence = {};
+  int precedence = 0;  ///< See PrecedenceOf().
 
   bool operator==(const DatabasePosition&) const = default;
 };
@@ -45,7 +44,7 @@ Result<DatabasePosition> ParseDatabasePosition(std::string_view text);
 
 /// A replica reports this to the others while it has no position to report.
 enum class ReplicaState {
-  kUnknown,     ///< no report, as from a running replica of an older release
+  kUnknown,     ///< no report
   kNoPosition,  ///< stopped, and its recovery fails
   kSynced,
   kBehind,

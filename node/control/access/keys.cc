@@ -8,7 +8,6 @@
 
 #include "node/base/line_end.h"
 #include "node/base/uuid.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -66,7 +65,7 @@ Result<void> CheckHasFullKey(const Caller& caller) {
               caller.key_name, caller.has_budget ? " except in child namespaces" : "");
 }
 
-Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
+Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
                               const NamedKeyRequest& wanted) {
   TRY(CheckMayChangeKeys(request.caller, space));
   const std::string& name = wanted.key_name;
@@ -98,14 +97,12 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
           fmt::format("key {} will expire at the same time as your own key", name));
     }
   }
-  // Older nodes do not know lesser keys, and would refuse their owners.
-  if (key.IsLesser()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   return key;
 }
 
 Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
                             const NamedKeyRequest& wanted) {
-  NamespaceKey key = TRY(AdmitKey(context, request, space, wanted));
+  NamespaceKey key = TRY(AdmitKey(request, space, wanted));
   TRY(context.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
   return key;
 }

@@ -19,7 +19,7 @@ Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space);
 
 /// Checks the request for a key of `space`, and returns the key. One that replaces another has its
 /// rights, unless the request names others.
-Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
+Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
                               const NamedKeyRequest& wanted);
 
 /// Adds a key, or replaces the one of its name.

@@ -9,7 +9,6 @@
 #include "node/base/uuid.h"
 #include "node/control/access/keys.h"
 #include "node/control/networks/network_edits.h"
-#include "node/store/features.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -99,8 +98,6 @@ Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespac
   };
   if (!caller.IsAdmin() && devices_in(limits) != devices_in(space.limits))
     return Fail(Code::kForbidden, "only the system namespace may set a limit for devices");
-  if (!limits.empty()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
-  if (limits.contains("devices")) TRY(context.store.nodes.CheckAllKnow(store::kDeviceSchema));
   return context.store.namespaces.SetLimits(space.name, limits);
 }
 
@@ -164,7 +161,7 @@ Result<Namespace> CreateNamespace(Context& context, const Request& request,
   fresh.parent = TRY(ChooseParent(context, request, wanted.name_space, wanted.parent));
   std::optional<NamespaceKey> key;
   if (wanted.key_name) {
-    key = TRY(AdmitKey(context, request, fresh, TRY(ReadRequest<NamedKeyRequest>(request.body))));
+    key = TRY(AdmitKey(request, fresh, TRY(ReadRequest<NamedKeyRequest>(request.body))));
   } else {
     request.Ignores({"key", "read_only", "expires_in", "expiry"}, "without key_name");
   }
@@ -206,20 +203,18 @@ Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann
   return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     const Namespace space = TRY(within.store.namespaces.Lock(name));
     const Limits budget = TRY(WithChanges<BudgetRequest>(space.budget, changes));
-    if (!budget.empty()) TRY(within.store.nodes.CheckAllKnow(store::kDelegationSchema));
     return within.store.namespaces.SetBudget(name, budget);
   });
 }
 
 Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
                                const nlohmann::json& reach) {
-  TRY(context.store.namespaces.SetReach(name, TRY(AdmitReach(context, reach))));
+  TRY(context.store.namespaces.SetReach(name, TRY(ParseReach(reach))));
   WakeHolder(context);
   return {};
 }
 
 Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_t seconds) {
-  if (seconds > 0) TRY(context.store.nodes.CheckAllKnow(store::kStopAfterSchema));
   return context.store.namespaces.SetStopAfter(name, seconds);
 }
 

@@ -18,7 +18,6 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
-#include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
 #include "node/control/networks/port_requests.h"
@@ -90,20 +89,12 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   return member;
 }
 
-/// Checks the member of a new request. An older node may keep the group, and knows no short names.
+/// Checks the member of a new request.
 Result<void> AdmitMember(Context& context, const Request& request,
                          const Result<Instance>& described) {
   if (!described) return InMember(request.body, described.error());
-  const store::NodeStore& nodes = context.store.nodes;
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
   WarnOfFewCpus(context, *described, request.warnings);
-  TRY(CheckNodesUnderstand(nodes, *described));
-  for (std::size_t i = 0; i < described->disks.size(); ++i) {
-    if (described->disks[i].url.starts_with("http") &&
-        described->spec.disks[i].base->find('/') == std::string::npos) {
-      return nodes.CheckAllKnow(store::kShortNameSchema);
-    }
-  }
   return {};
 }
 
@@ -373,7 +364,6 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
     TRY(WithDefaultNetwork(
         outer, request.caller, member.spec, [&](Context& within) -> Result<void> {
           TRY(AdmitMember(within, request, DescribeMember(within, group)));
-          TRY(within.store.nodes.CheckAllKnow(store::kGroupSchema));
           return PublishAll(within, request, TRY(within.store.groups.Create(group)),
                             group.published);
         }));

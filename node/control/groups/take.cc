@@ -3,7 +3,6 @@
 
 #include "node/control/groups/group_members.h"
 #include "node/control/instances/instance_request.h"
-#include "node/store/features.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -21,7 +20,6 @@ Result<Instance> TakeMember(Context& context, const Group& group, const TakeRequ
     as.command_line = TRY(CommandToAddKeys(*key));
     as.ssh_key = member.ssh_key ? *member.ssh_key + "\n" + *key : *key;
   }
-  if (as.leased) TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
 
   auto taken = context.store.groups.Take(group, as);
   if (!taken && taken.error().code == Code::kNotReady) {

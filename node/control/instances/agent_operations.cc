@@ -10,7 +10,6 @@
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/password.h"
 #include "node/store/access/leftovers.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -147,7 +146,6 @@ Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
   TRY(CheckGuestArgument(wanted.path, "path", kMaxGuestPath));
   const nlohmann::json mode = TRY(ReadModeToWrite(wanted.mode, request.warnings));
   const std::string content = TRY(ReadInlineBytes(wanted.content.value_or(""), "content"));
-  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
   TRY(CheckAgentIsReady(instance));
   return AskAgent(context, instance,
                   {WriteFileCommand(wanted.path, content.size()), ChmodCommand(wanted.path, mode)},
@@ -157,7 +155,6 @@ Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
 Result<AgentOperation> ReadGuestFile(Context& context, const Instance& instance,
                                      const std::string& path) {
   TRY(CheckGuestArgument(path, "path", kMaxGuestPath));
-  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
   TRY(CheckAgentIsReady(instance));
   return AskAgent(context, instance, {ReadFileCommand(path)});
 }
@@ -166,7 +163,6 @@ Result<AgentOperation> RunInGuest(Context& context, const Instance& instance,
                                   const RunCommandRequest& wanted) {
   TRY(CheckGuestArgument(wanted.command_line, "command_line", kMaxCommandLine));
   const std::string input = TRY(ReadInlineBytes(wanted.input, "stdin"));
-  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
   TRY(CheckAgentIsReady(instance));
   return AskAgent(context, instance,
                   {RunLimitedCommand(wanted.command_line, input.size(), wanted.timeout_s)}, input);
@@ -174,7 +170,6 @@ Result<AgentOperation> RunInGuest(Context& context, const Instance& instance,
 
 Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance) {
   TRY(CheckAgentIsReady(instance));
-  TRY(context.store.nodes.CheckAllKnow(store::kPasswordSchema));
   const Password password = TRY(MakePassword());
   const AgentOperation made =
       TRY(AskAgent(context, instance, {SetPasswordCommand(instance.login.user, password.hash)}));

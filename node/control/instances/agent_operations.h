@@ -26,8 +26,6 @@ Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance
                                       const std::string& command_line,
                                       std::string_view purpose = {});
 
-// An older node would neither understand these three, nor erase their input.
-
 Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
                                       const Instance& instance, const WriteFileRequest& wanted);
 

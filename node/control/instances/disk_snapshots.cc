@@ -3,7 +3,6 @@
 
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
-#include "node/store/features.h"
 
 namespace sf::control {
 namespace {
@@ -46,11 +45,8 @@ Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Reque
                                                    const Instance& instance,
                                                    const SnapshotRequest& wanted) {
   TRY(CheckIsCreated(instance));
-  // A node with an older release would delete the image below the copy.
-  const bool thin = wanted.thin && context.store.nodes.CheckAllKnow(store::kThinSchema).has_value();
   const std::vector<std::string> devices = DevicesToCopy(instance, wanted);
   if (wanted.device) request.Ignores({"all"}, "together with device");
-  if (!thin) request.Ignores({"thin"}, "until all nodes are upgraded");
   std::vector<Snapshot> requested;
   if (devices.empty()) {
     request.warnings.push_back(fmt::format("no snapshot is taken, because {} has no disk{}{:.40}",
@@ -61,7 +57,7 @@ Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Reque
   // In one transaction, no snapshot is finished between the request and the count.
   std::vector<std::string> displaced;
   TRY(context.store.Together(store::Finish::kCommit, [&](store::Store& store) -> Result<void> {
-    requested = TRY(store.snapshots.Request(instance, devices, thin));
+    requested = TRY(store.snapshots.Request(instance, devices, wanted.thin));
     displaced = TRY(Displaced(store, instance, devices));
     return {};
   }));

@@ -18,7 +18,6 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
-#include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
@@ -104,7 +103,6 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
                            const std::vector<Difference>& differences) {
   store::Store& store = context.store;
   TRY(store.instances.Lock(is));
-  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
   for (std::size_t i = is.interfaces.size(); i < wanted.spec.interfaces.size(); ++i) {
     const auto added = store.interfaces.Add(is.uuid, wanted.spec.interfaces[i]);
     if (!added) return InField(fmt::format("network[{}]", i), tl::unexpected(added.error()));

@@ -21,7 +21,6 @@
 #include "node/control/instances/password.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 #include "node/types/lab_owner.h"
@@ -201,7 +200,6 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
 
 Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
                                      const NamedSnapshot& snapshot, const SnapshotClone& asked) {
-  TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
   WarnIfNotFlushed(request, snapshot);
   Instance clone = TRY(DescribeClone(context, request, snapshot, asked));
   const FromSnapshot origin =

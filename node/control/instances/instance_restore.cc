@@ -15,7 +15,6 @@
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
 #include "node/model/network_advice.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -117,7 +116,6 @@ Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& reques
 
 Result<RebuiltInstance> RestoreInstance(Context& context, const Request& request,
                                         const Instance& instance, const InstanceRestore& asked) {
-  TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
   TRY(CheckIsNotBeingReplaced(instance));
   TRY(CheckMayBeRebuilt(instance));
   const NamedSnapshot snapshot = TRY(FindNamedSnapshot(context, instance, asked.snapshot));
@@ -127,8 +125,6 @@ Result<RebuiltInstance> RestoreInstance(Context& context, const Request& request
 Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request,
                                         const NamedSnapshot& snapshot,
                                         const SnapshotRestore& asked) {
-  TRY(context.store.nodes.CheckAllKnow(asked.stopped ? store::kStoppedRestoreSchema
-                                                     : store::kRestoreSchema));
   WarnIfNotFlushed(request, snapshot);
   const auto instance = TRY(FindCurrentInstance(context, snapshot.instance));
   if (!instance || !asked.replace || IsEnding(instance->state)) {
@@ -149,7 +145,6 @@ Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request
 
 Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
                                     const Instance& instance) {
-  TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
   // A repeated undo would wait for the first, and then take it back.
   if (instance.is_unfinished_undo()) TRY(CheckIsNotBeingReplaced(instance));
   TRY(CheckMayBeRebuilt(instance));

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/instances/lifetime.h"
 
-#include "node/store/features.h"
-
 namespace sf::control {
 
 Result<Instance> SetDeadline(Context& context, const InstanceId& id, std::int64_t seconds) {
-  if (seconds > 0) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(context.store.instances.DeleteAfter(id, seconds));
   return context.store.instances.Find(id);
 }

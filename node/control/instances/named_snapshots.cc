@@ -14,7 +14,6 @@
 #include "node/base/uuid.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -121,7 +120,6 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
                       "must be 1 to 63 letters, digits, dots, hyphens and underscores, and begin "
                       "with a letter or a digit");
   }
-  TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
   TRY(CheckIsCreated(instance));
   const InstanceSpec& spec = instance.spec;
   std::vector<std::string> devices;

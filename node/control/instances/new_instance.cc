@@ -9,7 +9,6 @@
 #include "node/control/instances/ranking.h"
 #include "node/control/instances/replacement.h"
 #include "node/control/instances/successor.h"
-#include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/lans.h"
 #include "node/store/instances/stop_times.h"
 
@@ -78,8 +77,11 @@ Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& r
   const auto create = [&](Context& within) {
     return within.store.instances.Create(row, placement, {}, request.repeatable);
   };
+  const auto has_ports = [](const InterfaceSpec& nic) {
+    return nic.open_ports || nic.floating_from || !nic.published.empty();
+  };
   // Most instances need only the transaction of InstanceStore::Create().
-  if (std::ranges::none_of(row.spec.interfaces, HasPorts)) return create(context);
+  if (std::ranges::none_of(row.spec.interfaces, has_ports)) return create(context);
   const auto create_with_ports = [&](Context& within) -> Result<Instance> {
     TRY(create(within));
     TRY(Expose(within, row.uuid, row.spec.interfaces));
@@ -143,8 +145,6 @@ Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request
       replacement.emplace(
           TRY(Replacement::Plan(context, request, *request.predecessor, successor)));
   }
-  // The request of a group was checked when it was stored.
-  if (!request.group) TRY(CheckNodesUnderstand(context.store.nodes, row));
 
   PlacedInstance placed;
   if (replacement) {

@@ -9,7 +9,6 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/ranking.h"
 #include "node/store/access/leftovers.h"
-#include "node/store/features.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
 
@@ -54,12 +53,7 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
                 "instance {} is still waiting for node {} to stop the instance that it replaces",
                 old.spec.name, old.waits_for_node);
   }
-  const store::NodeStore& nodes = context.store.nodes;
-  TRY(nodes.CheckAllKnow(store::kLeaseSchema));
   Replacement plan(predecessor, successor);
-  plan.nodes_know_undo_ = TRY(nodes.OlderThan(store::kRestoreSchema)).empty();
-  plan.nodes_keep_disks_ =
-      plan.nodes_know_undo_ || TRY(nodes.OlderThan(store::kChangeSchema)).empty();
   plan.is_undo_ = std::holds_alternative<FromEarlierDisks>(request.origin);
   plan.old_becomes_undo_ = TRY(BecomesUndo(context, old, plan.is_undo_));
   // A restore and an undo get the data of a lost node running again, so they do not wait for it.
@@ -68,7 +62,7 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
                               !Answers(*context.cluster(), old.node);
 
   Instance& row = plan.row_;
-  row.spec.keeps_old_disks = plan.nodes_keep_disks_ && plan.old_becomes_undo_;
+  row.spec.keeps_old_disks = plan.old_becomes_undo_;
   if (!plan.is_undo_ && !plan.old_becomes_undo_) row.undo = old.undo;
   if (plan.is_undo_ && old.is_unfinished_undo())
     row.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
@@ -79,9 +73,8 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
 Result<Placement> Replacement::RankNodes(Context& context) const {
   Instance wanted = row_;
   if (is_undo_) wanted.spec.placed_on = old_.undo.node;
-  const bool may_leave =
-      !MayRun(old_) || leaves_guest_behind_ ||
-      (nodes_keep_disks_ && !old_.lost_from && Answers(*context.cluster(), old_.node));
+  const bool may_leave = !MayRun(old_) || leaves_guest_behind_ ||
+                         (!old_.lost_from && Answers(*context.cluster(), old_.node));
   const std::string remedy =
       old_.lost_from ? "" : "; power off the instance to rebuild it on another node";
   const bool is_bound = wanted.spec.placed_on.has_value();
@@ -114,9 +107,8 @@ Result<Placement> Replacement::RankNodes(Context& context) const {
 }
 
 Result<Instance> Replacement::Record(Context& context, const Placement& placement) {
-  const store::Handover handover{
-      .waits = nodes_keep_disks_ && MayRun(old_) && !leaves_guest_behind_,
-      .keeps_deadline = !HasNewLifetime(change_.differences)};
+  const store::Handover handover{.waits = MayRun(old_) && !leaves_guest_behind_,
+                                 .keeps_deadline = !HasNewLifetime(change_.differences)};
   const auto record = [&](Context& within) -> Result<Instance> {
     TRY(within.store.instances.Lock(old_));
     // It may have failed so quickly that its owner still relies on it.
@@ -125,8 +117,7 @@ Result<Instance> Replacement::Record(Context& context, const Placement& placemen
       last_snapshot_failed_ =
           TRY(store::KeepDisksFor(within.store.database, snapshots.back().blob));
     TRY(within.store.instances.Replace(old_, row_, placement, handover));
-    const bool offers_undo = nodes_know_undo_ && row_.spec.keeps_old_disks;
-    change_.undo_s = offers_undo ? TRY(within.store.undos.Offer(old_, row_.uuid)) : 0;
+    change_.undo_s = row_.spec.keeps_old_disks ? TRY(within.store.undos.Offer(old_, row_.uuid)) : 0;
     TRY(Expose(within, row_.uuid, row_.spec.interfaces));
     return within.store.instances.Find(row_.uuid);
   };
@@ -154,9 +145,9 @@ void Replacement::WarnOfOldInstance(std::vector<std::string>& warnings) const {
                                    store::kGoToLostFound));
   } else if (change_.keeps_old_disks == false) {
     warnings.push_back(fmt::format(
-        "the old disks of {} are deleted before the new instance starts, because {}", name,
-        nodes_keep_disks_ ? "there is not enough capacity for both"
-                          : "some nodes run an older release"));
+        "the old disks of {} are deleted before the new instance starts, because there is not "
+        "enough capacity for both",
+        name));
   }
   if (old_.is_unfinished_undo()) {
     warnings.push_back(

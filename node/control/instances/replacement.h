@@ -37,8 +37,6 @@ class Replacement {
   bool is_undo_ = false;
   bool old_becomes_undo_ = false;
   bool leaves_guest_behind_ = false;  ///< The old guest may still run on a lost node.
-  bool nodes_keep_disks_ = false;     ///< All nodes can keep old disks, and report a stopped guest.
-  bool nodes_know_undo_ = false;
   bool last_snapshot_failed_ = false;
 };
 

@@ -9,7 +9,6 @@
 #include "node/control/networks/networks.h"
 #include "node/control/networks/port_requests.h"
 #include "node/model/network_advice.h"
-#include "node/store/features.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -30,7 +29,6 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
 }
 
 Result<Interface> PublishAt(Context& context, const InterfaceId& id, const PortSpec& port) {
-  TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(context.store.interfaces.Publish(id, port, context.shares_ports));
   WakeHolder(context);
   return context.store.interfaces.Find(id);
@@ -76,9 +74,6 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
 Result<Interface> FloatInterface(Context& context, const InterfaceId& id,
                                  const std::optional<std::vector<int>>& open_ports,
                                  const std::optional<Sources>& from) {
-  // Older releases would open all ports.
-  if (open_ports && !open_ports->empty())
-    TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(context.store.interfaces.Float(id, open_ports, from));
   WakeHolder(context);
   return context.store.interfaces.Find(id);

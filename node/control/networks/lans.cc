@@ -106,16 +106,4 @@ void WarnOfLanDhcp(const Context& context, const Instance& instance, const Inter
   if (!warning.empty()) warnings.push_back(std::move(warning));
 }
 
-Result<void> WarnIfMeshResemblesLan(const Context& context, const Request& request,
-                                    const Network& network) {
-  if (network.lan || network.provide_dhcp || network.provide_nat || !request.caller.IsAdmin())
-    return {};
-  if (!TRY(store::HasNodeIn(context.store.database, network.netblock))) return {};
-  request.warnings.push_back(
-      fmt::format("network {} is an isolated mesh, although a node is in {}; a network on that LAN "
-                  "needs a bridge and a range, which an older sf does not export",
-                  network.name, ToString(network.netblock)));
-  return {};
-}
-
 }  // namespace sf::control

@@ -35,9 +35,4 @@ Result<void> WarnOfBridges(const Context& context, const Request& request, const
 void WarnOfLanDhcp(const Context& context, const Instance& instance, const Interface& interface,
                    std::vector<std::string>& warnings);
 
-/// An older sf exports a network on a LAN as a mesh without DHCP and NAT. Warns if `network` is
-/// such a mesh, and a node has an address in its netblock.
-Result<void> WarnIfMeshResemblesLan(const Context& context, const Request& request,
-                                    const Network& network);
-
 }  // namespace sf::control

@@ -1,26 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/networks/network_edits.h"
 
-#include <algorithm>
-
 #include "node/control/networks/lans.h"
-#include "node/store/features.h"
 
 namespace sf::control {
-
-Result<void> CheckAllObey(const Context& context, const Reach& reach) {
-  if (reach.empty()) return {};
-  if (std::ranges::count(reach, kInternet) > 0)
-    return context.store.nodes.CheckAllKnow(store::kIsolationSchema);
-  const bool has_ipv6 = std::ranges::any_of(reach, IsIpv6Entry);
-  return context.store.nodes.CheckAllKnow(has_ipv6 ? store::kIpv6Schema : store::kReachSchema);
-}
-
-Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list) {
-  Reach reach = TRY(ParseReach(list));
-  TRY(CheckAllObey(context, reach));
-  return reach;
-}
 
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list) {
@@ -31,7 +14,7 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
   if (!network.provide_nat)
     return Fail(Code::kConflict, "network {} has no NAT, so its guests have no outside access",
                 network.uuid);
-  TRY(context.store.networks.SetReach(network.uuid, TRY(AdmitReach(context, list))));
+  TRY(context.store.networks.SetReach(network.uuid, TRY(ParseReach(list))));
   WakeAll(context);
   return context.store.networks.Find(network.uuid);
 }

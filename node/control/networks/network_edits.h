@@ -10,12 +10,6 @@
 
 namespace sf::control {
 
-/// kConflict if a node has a release that would ignore or misread this list.
-Result<void> CheckAllObey(const Context& context, const Reach& reach);
-
-/// Reads a list of what networks may reach. Returns kConflict while a node would ignore it.
-Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list);
-
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list);
 

@@ -79,17 +79,11 @@ Result<void> CheckNodesCarryIpv6(const Context& context) {
                                 "IPv6 needs an MTU of {} on NODE_MESH_NIC, but node {} has {}",
                                 least, node.name, node.mtu));
   }
-  return context.store.nodes.CheckAllKnow(store::kIpv6Schema);
+  return {};
 }
 
 Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
-  if (wanted.any_address) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
-  if (wanted.lan) TRY(context.store.nodes.CheckAllKnow(store::kLanSchema));
-  if (wanted.lan && wanted.any_address)
-    TRY(context.store.nodes.CheckAllKnow(store::kLanAnyAddressSchema));
-  if (wanted.isolated) TRY(context.store.nodes.CheckAllKnow(store::kIsolationSchema));
   if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
-  TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
   const auto records = std::exchange(wanted.dns_records, {});
   const auto make = [&](Context& within) -> Result<Network> {
@@ -140,10 +134,7 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
 Result<void> ChangeNetworkInPlace(Context& context, const Network& is, const Network& wanted) {
   if (wanted.provide_dns && !is.provide_dns) TRY(context.store.networks.ProvideDns(is.uuid));
   if (wanted.lan && wanted.lan != is.lan) TRY(context.store.networks.SetLan(is.uuid, *wanted.lan));
-  if (wanted.reach != is.reach) {
-    TRY(CheckAllObey(context, wanted.reach));
-    TRY(context.store.networks.SetReach(is.uuid, wanted.reach));
-  }
+  if (wanted.reach != is.reach) TRY(context.store.networks.SetReach(is.uuid, wanted.reach));
   TRY(ChangeDnsRecords(context, is, wanted.dns_records));
   WakeAll(context);
   return ChangeMetadata(context.store, store::kNetworkMetadata, is.uuid.value, is.metadata,
@@ -166,7 +157,7 @@ Result<void> AssignPort(const InstancePortCreate& port, const std::string& where
   return WrongField(where, "requires an address in a network with NAT (provide_nat)");
 }
 
-/// An older sf leaves `isolated` out of the files that it exports, so only `false` lifts it.
+/// A file that forgets `isolated` must not open the network, so only `false` lifts it.
 Result<Network> ParseRequestFor(const Network& network, const Request& request) {
   json body = TRY(InNamespace(request.body, network.name_space));
   const bool stays_isolated = network.isolated && !IsGiven(body, "isolated");
@@ -265,7 +256,6 @@ Result<Network> CreateNetwork(Context& context, const Request& request) {
   TRY(CheckMayChange(request.caller, wanted));
   TRY(CheckHasNoLookAlike(context, request, wanted));
   TRY(WarnOfBridges(context, request, wanted));
-  TRY(WarnIfMeshResemblesLan(context, request, wanted));
   WarnIfSiteLacksIpv6(context, request, wanted);
   return MakeNetwork(context, wanted);
 }
@@ -278,7 +268,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
   Network wanted = TRY(ParseRequestFor(network, request));
   if (wanted.name != network.name) return WrongField("name", "cannot be changed");
   if (wanted.netblock == Netblock()) wanted.netblock = network.netblock;
-  // An older sf leaves the bridge out of the files that it exports.
+  // A file that forgets the bridge must not replace the network with a mesh.
   if (network.lan && !wanted.lan) {
     return InField("bridge", Fail(Code::kConflict,
                                   "network {} is on bridge {}, which the request omits: add bridge "

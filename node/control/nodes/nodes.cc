@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/nodes/nodes.h"
 
-#include <algorithm>
-
 #include "node/base/architecture.h"
 #include "node/base/release.h"
-#include "node/store/features.h"
 #include "node/store/nodes/shared_secrets.h"
+#include "node/store/schema.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -32,19 +30,6 @@ Result<void> CheckIsNewNode(const store::NodeStore& nodes, const NodeId& name,
   return {};
 }
 
-/// An older node closes the ports that have sources, but would open these.
-Result<void> CheckOpensNothing(const store::Store& store, const JoinRequest& request) {
-  if (request.schema >= store::kIsolationSchema) return {};
-  const auto has_sources = [](const Interface& nic) { return !nic.floating_from.empty(); };
-  if (std::ranges::none_of(TRY(store.networks.List({})), &Network::isolated) &&
-      std::ranges::none_of(TRY(store.interfaces.List({})), has_sources))
-    return {};
-  return Fail(Code::kConflict,
-              "this machine runs an older release, which would open isolated networks and "
-              "restricted floating addresses; install {}",
-              ThisRelease());
-}
-
 }  // namespace
 
 Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
@@ -54,14 +39,12 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
   if (!architecture) return WrongField("architecture", "must be amd64 or arm64");
   TRY(CheckSameArchitecture(context.architecture, *architecture));
   TRY(CheckIsNewNode(context.store.nodes, name, request.address));
-  const bool is_closed = !TRY(context.store.cluster.GetOrEmpty(store::kDatabaseClients)).empty();
-  if (is_closed && request.schema < store::kPublicSchema) {
-    return Fail(Code::kConflict,
-                "this machine runs an older release, which would not restrict access to its "
-                "database replica; install {}",
-                ThisRelease());
+  if (request.schema < store::NewestStep()) {
+    return Because(
+        Reason::kUpgradeNeeded,
+        Fail(Code::kConflict, "this machine runs an older release; install {}", ThisRelease()));
   }
-  TRY(CheckOpensNothing(context.store, request));
+  const bool is_closed = !TRY(context.store.cluster.GetOrEmpty(store::kDatabaseClients)).empty();
   TRY(store::CheckNoRotation(context.store.database));
   TRY(context.store.join_tokens.Use(request.secret, name));
   if (!is_closed) return "";

@@ -25,10 +25,6 @@ WAIT_SECONDS = 20  # of one request; a lease lasts 90 s
 MAX_INLINE_BYTES = 64 << 10
 
 
-class UpgradeNeeded(OSError):
-    """A node is too old for the request."""
-
-
 def to_base64(data: bytes) -> str:
     return base64.b64encode(data).decode()
 
@@ -51,8 +47,7 @@ def request(method: str, path: str, body: Any = None) -> Any:
             if error.code != 503 or not is_safe or time.monotonic() > deadline:
                 is_ours = error.headers.get_content_subtype() == "json"  # A proxy has its own errors.
                 refusal = json.load(error) if is_ours else {"error": str(error)}
-                is_too_old = refusal.get("reason") == "upgrade_needed" or refusal["error"] == "path not found"
-                raise (UpgradeNeeded if is_too_old else OSError)(refusal["error"]) from None
+                raise OSError(refusal["error"]) from None
         time.sleep(1)
 
 
@@ -72,8 +67,7 @@ def ask_agent(vm: str, action: str, body: dict, seconds: float = math.inf) -> di
 
 def put(vm: str, path: str, content: bytes) -> dict:
     if len(content) <= MAX_INLINE_BYTES:
-        with contextlib.suppress(UpgradeNeeded):
-            return ask_agent(vm, "write", {"path": path, "mode": "0755", "content": to_base64(content)})
+        return ask_agent(vm, "write", {"path": path, "mode": "0755", "content": to_base64(content)})
     upload = request("POST", "/upload")["uuid"]
     request("POST", f"/upload/{upload}", content)
     artifact = request("POST", f"/artifacts/upload/sandbox-{upload}", {"upload_uuid": upload, "artifact_type": "other"})
@@ -90,8 +84,6 @@ def run(pool: str, script: bytes, seconds: float) -> dict:
     try:
         put(vm, "/tmp/script", script)
         result = ask_agent(vm, "run", {"command_line": "/tmp/script", "timeout": math.ceil(seconds)})
-    except UpgradeNeeded:
-        result = ask_agent(vm, "execute", {"command_line": "/tmp/script"}, seconds)
     finally:
         with contextlib.suppress(OSError, http.client.HTTPException):
             request("DELETE", vm)

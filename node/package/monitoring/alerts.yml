@@ -3,7 +3,7 @@
 # the nodes to be scraped by a job called "shakenfist", as docs/operating.md has it.
 # Each says what to do, and which row of the tables in docs/failures.md is about it.
 # severity: "page" is for now, "ticket" for the next working day, and "notice" is a notice of `sf status`.
-# shakenfist_condition is what a node reports to `sf status`. Nodes of older releases lack it.
+# shakenfist_condition is what a node reports to `sf status`.
 groups:
   - name: shakenfist
     rules:

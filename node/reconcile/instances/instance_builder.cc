@@ -332,7 +332,6 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
     if (started) {
       steps.Took("libvirt_define", started->define);
       steps.Took("libvirt_create", started->create);
-      AddSharesToOlderGuests();
       return {};
     }
     // A rebuild frees the device in the database before the old QEMU has ended.
@@ -343,24 +342,6 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
     const bool port_taken = !IsPortFree(settings_.console_address, instance.console_port) ||
                             !IsPortFree(settings_.console_address, instance.vdi_port);
     if (!port_taken || attempt >= kPortAttempts) return tl::unexpected(started.error());
-  }
-}
-
-void InstanceBuilder::AddSharesToOlderGuests() {
-  if (has_added_shares_.exchange(true)) return;
-  const auto add_shares = [this](const Instance& instance) -> Result<void> {
-    // An operator's template may have other shares, or none.
-    const std::string xml = TRY(compute::DomainXml(TRY(ToDomainSpec(instance, {})), templates_));
-    const int shares = compute::CpuSharesIn(xml);
-    return shares == 0 ? Result<void>() : hypervisor_.AddCpuShares(instance.uuid, shares);
-  };
-  const auto rows = rows_.Last();
-  for (const auto& [id, instance] : rows->instances) {
-    if (instance->node != settings_.self || instance->state != InstanceState::kCreated) continue;
-    if (instance->spec.cpus == 1) continue;
-    if (const auto added = add_shares(*instance); !added && added.error().code != Code::kNotFound)
-      log::Warn("it gets CPU shares at its next start instance={} error={}", id,
-                added.error().message);
   }
 }
 

@@ -147,9 +147,6 @@ class InstanceBuilder {
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
   Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
   Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
-  /// Older releases started guests without CPU shares, so newer guests would outweigh them. Only
-  /// the first call does anything.
-  void AddSharesToOlderGuests();
   Result<void> AvoidTakenPorts(Instance& instance);
   /// Whether its guest may skip IPv6's duplicate address detection.
   static bool MaySkipDad(const Instance& instance, const std::vector<Nic>& nics);
@@ -184,7 +181,6 @@ class InstanceBuilder {
   const Templates& templates_;
   Metrics& metrics_;
   compute::MemoryKills kills_;
-  std::atomic<bool> has_added_shares_ = false;
   std::mutex mutex_;  // guards resting_until_
   std::map<InstanceId, std::chrono::steady_clock::time_point> resting_until_;
 };

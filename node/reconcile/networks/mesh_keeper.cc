@@ -8,7 +8,6 @@
 #include "net/lan_bridges.h"
 #include "net/mesh.h"
 #include "node/base/log.h"
-#include "node/base/release.h"
 #include "node/reconcile/networks/mesh_peers.h"
 
 namespace sf::reconcile {
@@ -345,10 +344,7 @@ net::HostGuard::Senders MeshKeeper::Senders(const net::Kernel& kernel) const {
   for (const NodeRecord& node : rows->nodes) {
     if (const auto ip = IpAddress::Parse(node.ip)) senders.insert(*ip);
   }
-  const auto differs = [](const NodeRecord& node) { return node.release != ThisRelease(); };
-  return {.nodes = senders,
-          .tunnel = Stage() == net::Encryption::kOnly ? encryption_.link() : "",
-          .mixed_releases = std::ranges::any_of(rows->nodes, differs)};
+  return {.nodes = senders, .tunnel = Stage() == net::Encryption::kOnly ? encryption_.link() : ""};
 }
 
 Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,

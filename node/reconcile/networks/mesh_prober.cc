@@ -8,14 +8,12 @@
 
 #include "net/node_link.h"
 #include "node/base/log.h"
-#include "node/base/release.h"
 
 namespace sf::reconcile {
 
 MeshProber::MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metrics& metrics)
     : settings_(settings),
-      socket_(net::ProbeSocket::Open(net::NodeLink::Of(settings.cluster_id).index)),
-      rounds_(ThisRelease()) {
+      socket_(net::ProbeSocket::Open(net::NodeLink::Of(settings.cluster_id).index)) {
   metrics.Gauge("shakenfist_mesh_failing_peers",
                 "Living nodes that do not answer a full-size frame through the mesh.",
                 [this] { return unreached_peers().size(); });
@@ -35,11 +33,7 @@ void MeshProber::SetLine(const Line& line) {
 
 void MeshProber::Read() {
   for (const auto& [node, is_answer, size] : socket_->Read()) {
-    if (is_answer) {
-      rounds_.OnAnswer(node, size >= line_.mtu);
-    } else {
-      rounds_.OnQuestion(node);
-    }
+    if (is_answer) rounds_.OnAnswer(node, size >= line_.mtu);
   }
 }
 

@@ -104,7 +104,6 @@ NetworkServices::NetworkServices(Options options)
       on_capable_(std::move(options.on_capable)),
       mesh_(settings_.mesh),
       docker_(settings_.docker_socket, settings_.mesh.cluster_id),
-      has_old_folder_(Exists(settings_.old_folder)),
       folder_(settings_.folder),
       heartbeat_(settings_.folder),
       job_(options.loop, options.workers, "services", kServicesTicks, [this] { return Pass(); }),
@@ -172,14 +171,7 @@ void NetworkServices::Prolong() {
 
 // The container obeys this even if Docker, which could remove it, does not answer.
 Result<void> NetworkServices::SendHeartbeat(net::BootTime deadline, bool restarts) {
-  const net::Heartbeat heartbeat{duty_.Read()->term, deadline, restarts};
-  // After an upgrade, the old container serves until it is replaced.
-  if (has_old_folder_) {
-    (void)workers_.Submit("old services", [this, heartbeat] {
-      (void)net::ServicesFolder(settings_.old_folder).WriteHeartbeat(heartbeat);
-    });
-  }
-  return heartbeat_.Send(heartbeat);
+  return heartbeat_.Send({duty_.Read()->term, deadline, restarts});
 }
 
 void NetworkServices::Judge(const Result<void>& responds) {
@@ -329,15 +321,7 @@ Result<void> NetworkServices::RunContainer() {
     return tl::unexpected(running.error());
   }
   if (std::exchange(container_id_, running->id) != running->id) heartbeat_.NoteNewContainer();
-  RemoveOldFolder();
   return {};
-}
-
-void NetworkServices::RemoveOldFolder() {
-  if (!has_old_folder_.exchange(false)) return;
-  (void)workers_.Submit("old services", [this] {
-    log::IfFailed("cleaning up after an upgrade", RemoveAll(settings_.old_folder));
-  });
 }
 
 // The counters of a new container begin at zero.
@@ -475,7 +459,6 @@ Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows
 // A container that is killed leaves its network settings on this host.
 Result<void> NetworkServices::StopServing() {
   TRY(docker_.Remove(ContainerOfOurs().name));
-  RemoveOldFolder();
   return ClearEgress(settings_, *rows_.Last());
 }
 

@@ -39,7 +39,6 @@ struct ServicesSettings {
   std::string dnsmasq;
   /// Shared with the container. It is in memory, so that a sick disk does not stop the networks.
   std::filesystem::path folder;
-  std::filesystem::path old_folder;  ///< that of a container of release 0.3 or earlier
   std::vector<IpAddress> dns_servers;
   std::string egress_nic;
   Netblock floating_network;
@@ -140,7 +139,6 @@ class NetworkServices {
   Result<void> Prepare();                  // worker
   Result<void> RunContainer();             // worker
   Result<void> StopServing();              // worker
-  void RemoveOldFolder();                  // worker
   void TellFullNames(const NetworkId& network, const std::vector<std::string>& sets);
   net::ServicesStatus NoteStatus(bool serving);  // worker
   struct Wish {
@@ -173,7 +171,6 @@ class NetworkServices {
   std::string container_id_;
   bool may_have_old_images_ = true;
   std::atomic<bool> has_image_ = false;  ///< it was there when last looked at
-  std::atomic<bool> has_old_folder_;
   std::size_t refused_ = 0;              ///< how many names were refused; of WatchRefusedNames()
   std::atomic<bool> restricts_ = false;  ///< whether any network does
   net::ServicesFolder folder_;

@@ -2,6 +2,7 @@
 #include "node/reconcile/networks/probe_rounds.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sf::reconcile {
 
@@ -10,16 +11,11 @@ void ProbeRounds::Follow(const ClusterView& view) {
   IpAddress own;
   for (const MemberView& member : view.members) {
     if (!member.advert || member.state != gossip::MemberState::kAlive) continue;
-    const gossip::Identity& identity = member.advert->identity;
-    const IpAddress address{identity.mesh_ip};
+    const IpAddress address{member.advert->identity.mesh_ip};
     if (member.self) own = address;
     const auto known = peers_.find(address);
-    const bool is_same = known != peers_.end() && known->second.name == member.name &&
-                         known->second.release == identity.version;
-    present[address] = is_same ? known->second
-                               : Peer{.name = member.name,
-                                      .release = identity.version,
-                                      .knows_probes = identity.version == release_};
+    const bool is_same = known != peers_.end() && known->second.name == member.name;
+    present[address] = is_same ? known->second : Peer{.name = member.name};
   }
   present.erase(own);
   peers_ = std::move(present);
@@ -52,10 +48,9 @@ std::vector<IpAddress> ProbeRounds::Tick(const ClusterView& view) {
   for (auto& [address, peer] : peers_) {
     const bool has_turn = is_turn_ && address == last_turn_;
     const bool is_well = peer.has_answered && peer.asked == 0 && peer.losses == 0;
-    // A peer of another release is asked in its turn, so that two releases find each other.
-    if (!has_turn && (!peer.knows_probes || is_well)) continue;
+    if (!has_turn && is_well) continue;
     due.push_back(address);
-    if (peer.knows_probes) peer.CountProbe();
+    peer.CountProbe();
   }
   return due;
 }
@@ -67,15 +62,9 @@ void ProbeRounds::Restart() {
   }
 }
 
-void ProbeRounds::OnQuestion(IpAddress peer) {
-  if (const auto found = peers_.find(peer); found != peers_.end())
-    found->second.knows_probes = true;
-}
-
 void ProbeRounds::OnAnswer(IpAddress peer, bool is_full_size) {
   const auto found = peers_.find(peer);
   if (found == peers_.end()) return;
-  found->second.knows_probes = true;
   found->second.asked_since_small = 0;
   --found->second.frames_owed;
   if (!is_full_size) return;

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "node/base/netblock.h"
@@ -16,8 +15,7 @@ namespace sf::reconcile {
 /// every two seconds, in turn. A peer that is new, has changed, owes an answer or has lately lost a
 /// frame is asked every second.
 ///
-/// Only peers that gossip calls alive are asked, because others have a problem of their own. A peer
-/// of another release may not know probes, so it is judged only after one of its frames has come.
+/// Only peers that gossip calls alive are asked, because others have a problem of their own.
 ///
 /// Thread: one at a time. Time is counted in calls of Tick().
 class ProbeRounds {
@@ -33,14 +31,11 @@ class ProbeRounds {
   static constexpr int kLosses = 5;
   static constexpr int kCleanProbes = 40;
 
-  explicit ProbeRounds(std::string release) : release_(std::move(release)) {}
-
   /// Call every second. Returns the peers to probe now.
   std::vector<IpAddress> Tick(const ClusterView& view);
   /// Call this when the links of this node have changed. All peers then count as new.
   void Restart();
 
-  void OnQuestion(IpAddress peer);
   void OnAnswer(IpAddress peer, bool is_full_size);
 
   std::map<NodeId, Fault> Faults() const;
@@ -49,8 +44,6 @@ class ProbeRounds {
  private:
   struct Peer {
     NodeId name;
-    std::string release;
-    bool knows_probes = false;
     bool has_answered = false;
     int asked = 0;              ///< Counts the probes since its last full answer.
     int asked_since_small = 0;  ///< Counts the probes since its last answer of any size.
@@ -63,7 +56,6 @@ class ProbeRounds {
 
   void Follow(const ClusterView& view);
 
-  const std::string release_;
   std::map<IpAddress, Peer> peers_;
   IpAddress last_turn_;
   bool is_turn_ = false;

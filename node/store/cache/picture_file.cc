@@ -38,12 +38,6 @@ Result<void> PictureFile::Save(const Picture& picture) {
   return {};
 }
 
-Result<void> PictureFile::SaveCompacted(const Picture& picture) {
-  TRY(Save(picture));  // A nearly full disk may have space for this alone.
-  const bool is_compact = saved_ && appended_bytes_ == 0;
-  return is_compact || picture.as_of == 0 ? Result<void>() : Rewrite(picture);
-}
-
 Result<void> PictureFile::Rewrite(const Picture& picture) {
   const std::string text = ToText(picture);
   saved_.reset();  // After a failure, the file may be either one.

@@ -21,8 +21,6 @@ class PictureFile {
   /// Returns when `picture` is on the disk. Does nothing if its `changes` are those of the last
   /// call, or if it was only recalled.
   Result<void> Save(const Picture& picture);
-  /// Also merges the appended changes, because releases up to 0.4 ignore a file that has some.
-  Result<void> SaveCompacted(const Picture& picture);
 
  private:
   Result<void> Rewrite(const Picture& picture);

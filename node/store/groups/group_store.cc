@@ -63,10 +63,9 @@ Event EventOf(const GroupId& group, std::string message) {
 
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
                            std::string message) {
-  TRY(
-      session.Execute("UPDATE instance_groups SET published = ?, published_from = ?,"
-                      " version = version + 1 WHERE uuid = ?",
-                      ToText(group.published), ToTextWithSources(group.published), group.uuid));
+  TRY(session.Execute(
+      "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?",
+      ToText(group.published), group.uuid));
   return events.Add(session, EventOf(group.uuid, std::move(message)));
 }
 
@@ -198,7 +197,6 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
 
 Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
                                  const PortSpec& wanted, bool in_cluster) {
-  TRY(CheckAllObey(NodeStore(database_, events_), wanted));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
     const PublishedPort port = wanted.InPlaceOf(group.published);

@@ -7,7 +7,6 @@
 #include <sstream>
 #include <string>
 
-#include "node/store/features.h"
 #include "node/store/nodes/node_store.h"
 #include "node/store/records.h"
 #include "node/types/error.h"
@@ -49,21 +48,11 @@ std::set<NodeId> NodesIn(const std::string& list) {
   return nodes;
 }
 
-/// Older nodes would report the files of agent operations as lacking replicas.
-Result<bool> DoTransfersNeedReplicas(Database& database) {
-  return database.OnOneConnection<bool>([](Session& session) -> Result<bool> {
-    return !TRY(NodesOlderThan(session, kCompactSchema)).empty();
-  });
-}
-
 constexpr const char* kNowUs = "CAST(UNIX_TIMESTAMP(NOW(6)) * 1000000 AS SIGNED)";
 
 /// This SQL condition is true if the node `n` has yet to verify its replica `l`, and can do so.
-std::string ReplicaIsUnverified() {
-  return fmt::format(
-      "(l.verify_asked_us <> l.verify_done_us AND n.state = 'created' AND n.knows_schema >= {})",
-      kVerifySchema);
-}
+constexpr const char* kReplicaIsUnverified =
+    "(l.verify_asked_us <> l.verify_done_us AND n.state = 'created')";
 
 std::int64_t Microseconds(std::chrono::microseconds time) { return time.count(); }
 
@@ -80,7 +69,7 @@ Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId&
       " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
       " WHERE here.node = ? AND {0} AND {1} GROUP BY b.uuid, b.size"
       " HAVING COALESCE(MIN(n.drained OR n.state = 'stopped' OR {2}), TRUE) ORDER BY 3, 1",
-      kBlobIsKept, BlobIsUsed(), ReplicaIsUnverified());
+      kBlobIsKept, BlobIsUsed(), kReplicaIsUnverified);
   std::vector<StrandedFile> files;
   for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))
     files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0,
@@ -130,8 +119,8 @@ Result<std::vector<BlobCopies>> BlobCopyStore::List(const NodeId& and_all_of) co
       "{} UNION SELECT blob_uuid, FALSE FROM blob_locations WHERE node = ?"
       " UNION SELECT l.blob_uuid, FALSE FROM nodes n"
       " STRAIGHT_JOIN blob_locations l FORCE INDEX (by_node) ON l.node = n.name"
-      " STRAIGHT_JOIN agent_operation_blobs o ON o.blob_uuid = l.blob_uuid WHERE {}",
-      kSelectUses, TRY(DoTransfersNeedReplicas(database_)) ? "TRUE" : "n.drained");
+      " STRAIGHT_JOIN agent_operation_blobs o ON o.blob_uuid = l.blob_uuid WHERE n.drained",
+      kSelectUses);
   const std::string sql = fmt::format(
       "SELECT b.uuid, b.size, IF(b.stored, b.sha256, ''),"
       " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations WHERE blob_uuid = b.uuid),"
@@ -159,8 +148,7 @@ Result<BlobUse> BlobCopyStore::UseOf(const BlobId& blob) const {
       fmt::format("SELECT {}, {} FROM blobs b WHERE b.uuid = ?", kBlobIsLasting, kBlobIsTransfer);
   for (const Row& row : TRY(database_.Query(sql, blob))) {
     if (row.Integer(0) != 0) return BlobUse::kLasting;
-    if (row.Integer(1) != 0)
-      return TRY(DoTransfersNeedReplicas(database_)) ? BlobUse::kLasting : BlobUse::kTransfer;
+    if (row.Integer(1) != 0) return BlobUse::kTransfer;
   }
   return BlobUse::kNone;
 }
@@ -207,7 +195,7 @@ Result<bool> BlobCopyStore::GiveUp(const BlobId& blob, const NodeId& node, std::
                     " WHERE l.blob_uuid = ? AND l.node <> ? AND n.state = 'created'"
                     " AND NOT n.drained AND NOT {}"
                     " AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? LOCK IN SHARE MODE",
-                    ReplicaIsUnverified()),
+                    kReplicaIsUnverified),
         blob, node, kMaxSilence));
     if (others.size() < copies) return false;
     const auto used = TRY(
@@ -234,7 +222,7 @@ Result<std::vector<NodeId>> BlobCopyStore::Verifying(const BlobId& blob) const {
   const std::string sql =
       "SELECT l.node FROM blob_locations l JOIN nodes n ON n.name = l.node"
       " WHERE l.blob_uuid = ? AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? AND " +
-      ReplicaIsUnverified();
+      std::string(kReplicaIsUnverified);
   std::vector<NodeId> nodes;
   for (const Row& row : TRY(database_.Query(sql, blob, kMaxSilence)))
     nodes.emplace_back(row.Text(0));

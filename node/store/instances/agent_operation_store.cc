@@ -24,22 +24,13 @@ constexpr std::string_view kAdvance =
     "o.input = NULL, o.version = o.version + 1, o.updated_at = UNIX_TIMESTAMP(NOW(6))";
 /// A smaller inline file counts with this size, which limits the rows of a namespace.
 constexpr std::size_t kLeastInlineBytes = 4096;
-/// Release 0.4 crashes on a command that it does not know, but refuses one with a missing blob. So
-/// new commands are stored with this blob, in case their node is downgraded while they wait.
-constexpr std::string_view kBlobOfNewCommand = "(this operation needs a newer node)";
-
-std::string CommandsToStore(json commands) {
-  for (json& command : commands) {
-    const std::string name = TextAt(command, "command");
-    if (name == "run" || name == "write-file") command["blob_uuid"] = kBlobOfNewCommand;
-  }
-  return commands.dump();
-}
+/// Releases 0.5.0 and 0.6.0 stored this as the blob of commands that have none.
+constexpr std::string_view kPlaceholderBlob = "(this operation needs a newer node)";
 
 Result<AgentOperation> ReadOperation(const Row& row, std::size_t first_column = 0) {
   AgentOperation operation = TRY(ReadRecord<AgentOperation>(row, first_column));
   for (json& command : operation.commands) {
-    if (TextAt(command, "blob_uuid") == kBlobOfNewCommand) command.erase("blob_uuid");
+    if (TextAt(command, "blob_uuid") == kPlaceholderBlob) command.erase("blob_uuid");
   }
   return operation;
 }
@@ -321,7 +312,7 @@ Result<void> InsertAgentOperation(Session& session, const AgentOperation& operat
       "INSERT INTO agent_operations (uuid, namespace, instance_uuid, state, commands, input,"
       " results, error_message, created_at, updated_at) VALUES (?, ?, ?, 'queued', ?, ?, '{}', '',"
       " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
-      operation.uuid, operation.name_space, operation.instance, CommandsToStore(operation.commands),
+      operation.uuid, operation.name_space, operation.instance, operation.commands.dump(),
       input.empty() ? Parameter(nullptr) : Parameter(EncodeBase64(input))));
   return {};
 }

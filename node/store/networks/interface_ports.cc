@@ -22,15 +22,11 @@ namespace sf::store {
 namespace {
 
 Result<void> SetPublished(Session& session, const Interface& interface) {
-  TRY(session.Execute(
-      "UPDATE interfaces SET published = ?, published_from = ?,"
-      " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-      ToText(interface.published), ToTextWithSources(interface.published), interface.uuid));
+  TRY(
+      session.Execute("UPDATE interfaces SET published = ?,"
+                      " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+                      ToText(interface.published), interface.uuid));
   return {};
-}
-
-std::string WordOf(const PublishedPort& port) {
-  return fmt::format("{}{}{}", port.port, port.is_public ? '=' : ':', port.to);
 }
 
 /// SQL, without the group at its end: the networks in which members have its published ports.
@@ -66,18 +62,10 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
 }  // namespace
 
 std::string ToText(const std::vector<PublishedPort>& published) {
-  std::vector<std::string> open;
-  std::vector<std::string> restricted;
-  for (const PublishedPort& port : published)
-    (port.from.empty() ? open : restricted).push_back(WordOf(port));
-  if (restricted.empty()) return fmt::to_string(fmt::join(open, " "));
-  return fmt::format("{} | {}", fmt::join(open, " "), fmt::join(restricted, " "));
-}
-
-std::string ToTextWithSources(const std::vector<PublishedPort>& published) {
   std::vector<std::string> words;
   for (const PublishedPort& port : published) {
-    std::string& word = words.emplace_back(WordOf(port));
+    std::string& word =
+        words.emplace_back(fmt::format("{}{}{}", port.port, port.is_public ? '=' : ':', port.to));
     for (const std::string& source : port.from) word.append(",").append(source);
   }
   return fmt::to_string(fmt::join(words, " "));
@@ -120,11 +108,6 @@ bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& p
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port) {
   return std::erase_if(published,
                        std::bind_front(&PortSpec::Forwards, PortSpec{port.port, port.to})) > 0;
-}
-
-Result<void> CheckAllObey(const NodeStore& nodes, const PortSpec& port) {
-  if (port.from && !port.from->empty()) return nodes.CheckAllKnow(kIsolationSchema);
-  return port.is_public ? nodes.CheckAllKnow(kPublicSchema) : Result<void>();
 }
 
 Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port) {
@@ -188,7 +171,6 @@ Result<void> ClaimGroupPorts(Session& session, const Group& group,
 // The locked networks keep others from publishing the same port meanwhile.
 Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& wanted,
                                      bool in_cluster) {
-  TRY(CheckAllObey(NodeStore(database_, events_), wanted));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Interface interface = TRY(LockInterface(session, id));
     auto& published = interface.published;

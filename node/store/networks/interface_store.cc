@@ -333,7 +333,6 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
                                    const std::optional<std::vector<int>>& open_ports,
                                    const std::optional<Sources>& from,
                                    const std::string& preferred) {
-  if (from && !from->empty()) TRY(NodeStore(database_, events_).CheckAllKnow(kIsolationSchema));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Interface interface = TRY(LockInterface(session, id));
     if (!interface.floating.empty()) {

@@ -72,13 +72,9 @@ class InterfaceStore {
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
 
-/// The column `published`: "443:8443 80=80 | 22:22". A public port has "=", which older releases
-/// read as ":". The ports with sources follow a "|", at which older releases stop reading. So they
-/// close these ports, and do not open them to all.
+/// The column `published`: "443:8443 80=80 22:22,192.0.2.0/24,2001:db8::/32". A public port has
+/// "=". In rows of 0.6.0 with a "|", only the column `published_from` has the sources.
 std::string ToText(const std::vector<PublishedPort>& published);
-/// The column `published_from`: "443:8443 80=80 22:22,192.0.2.0/24,2001:db8::/32".
-std::string ToTextWithSources(const std::vector<PublishedPort>& published);
-/// Reads either column.
 std::vector<PublishedPort> ParsePublished(const std::string& text);
 /// The texts of the events.
 std::string PublishedMessage(const PublishedPort& port);
@@ -88,9 +84,6 @@ std::string SourcesMessage(const PublishedPort& port);
 bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& port);
 /// Removes the port that forwards like `port` but is not public. Returns whether there was one.
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port);
-
-/// kConflict if a node has a release that would ignore a part of `port`.
-Result<void> CheckAllObey(const NodeStore& nodes, const PortSpec& port);
 
 /// An error unless the nodes offer the port, `owner` is granted it, and it is public for nobody.
 /// It stays free until the transaction ends. Lock the owner's networks before.

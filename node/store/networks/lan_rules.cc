@@ -28,11 +28,6 @@ Result<std::set<IpAddress>> SelectNodeAddresses(Session& session) {
   return addresses;
 }
 
-Result<bool> HasNodeIn(Database& database, const Netblock& netblock) {
-  const auto addresses = TRY(database.OnOneConnection<std::set<IpAddress>>(SelectNodeAddresses));
-  return std::ranges::any_of(addresses, [&](IpAddress one) { return netblock.Contains(one); });
-}
-
 Result<void> CheckRangeIsFree(Session& session, const NetworkId& id, const Lan& lan) {
   const auto refuse = [&lan](const std::string& why) {
     return InField("range", Fail(Code::kConflict, "range {} {}", ToString(lan.range), why));

@@ -10,15 +10,10 @@
 
 namespace sf::store {
 
-/// The column floating_gateway of a network on a LAN has this text. Older releases fail to parse it
-/// when they lock the row. So a node that is downgraded or joins later cannot use it as a mesh.
-inline constexpr char kNotForOlderNodes[] = "needs-upgrade";
-
 /// The networks on a LAN, except deleted ones.
 Result<std::vector<Network>> SelectLans(Session& session);
 
 Result<std::set<IpAddress>> SelectNodeAddresses(Session& session);
-Result<bool> HasNodeIn(Database& database, const Netblock& netblock);
 
 /// kConflict if the range of network `id` has an address of a node, of the floating network or of
 /// another LAN. Locks the floating network, so that two ranges are never checked at once.

@@ -51,8 +51,7 @@ Result<Ipv6Netblock> AssignNetblock6(Session& session, const Network& network) {
 
 Result<void> WriteLan(Session& session, const NetworkId& id, const Lan& lan) {
   TRY(CheckRangeIsFree(session, id, lan));
-  TRY(session.Execute("UPDATE networks SET lan = ?, floating_gateway = ? WHERE uuid = ?",
-                      ToString(lan), kNotForOlderNodes, id));
+  TRY(session.Execute("UPDATE networks SET lan = ? WHERE uuid = ?", ToString(lan), id));
   return {};
 }
 

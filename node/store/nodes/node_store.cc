@@ -40,15 +40,12 @@ Result<NodeRecord> ToNode(const Row& row) {
   return node;
 }
 
-// Seconds after which a node without a heartbeat is gone: it has missed three.
-constexpr double kLivesFor = 30;
-
 Result<void> CheckNameIsFree(Session& session, const NodeRecord& node) {
   const auto rows = TRY(session.Query(
       "SELECT ip, gossip_port, UNIX_TIMESTAMP(NOW(6)) - heartbeat FROM nodes WHERE name = ?"
       " AND state IN ('created', 'stopping') AND NOT (ip = ? AND gossip_port = ?) FOR UPDATE",
       node.name, node.ip, node.gossip_port));
-  if (rows.empty() || rows.front().Real(2) > kLivesFor) return {};
+  if (rows.empty() || rows.front().Real(2) > kNodeLivesFor) return {};
   return Fail(Code::kConflict,
               "another node has the name {}: it is at {} and sent a heartbeat {:.0f} s ago. Set "
               "another NODE_NAME here, or stop that node",
@@ -91,11 +88,11 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
                     " WHERE name = ? AND state <> 'deleted' FOR UPDATE",
                     node));
   if (rows.empty()) return Fail(Code::kNotFound, "node {} not found", node);
-  if (rows[0].Integer(1) == 0 && rows[0].Real(0) <= kLivesFor) {
+  if (rows[0].Integer(1) == 0 && rows[0].Real(0) <= kNodeLivesFor) {
     return Fail(Code::kConflict,
                 "node {} sent a heartbeat {:.0f} s ago; it can be deleted when it has stopped, "
                 "or {:.0f} s after its last heartbeat",
-                node, rows[0].Real(0), kLivesFor);
+                node, rows[0].Real(0), kNodeLivesFor);
   }
   for (const Row& row : TRY(session.Query(
            "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait'", node))) {
@@ -162,32 +159,6 @@ Result<void> NodeStore::Beat(const NodeId& node) {
                         " WHERE name = ?",
                         node));
   return {};
-}
-
-Result<std::string> NodeStore::OlderThan(int step) const {
-  return database_.OnOneConnection<std::string>(
-      [step](Session& session) { return NodesOlderThan(session, step); });
-}
-
-Result<std::string> NodesOlderThan(Session& session, int step) {
-  const auto rows =
-      TRY(session.Query("SELECT name FROM nodes WHERE state <> 'deleted' AND (knows_schema < ? "
-                        "OR knew_at < heartbeat)"
-                        " ORDER BY name",
-                        step));
-  std::string names;
-  for (const Row& row : rows) names += (names.empty() ? "" : ", ") + row.Text(0);
-  return names;
-}
-
-Result<void> NodeStore::CheckAllKnow(int step) const {
-  const std::string names = TRY(OlderThan(step));
-  if (names.empty()) return {};
-  return Because(Reason::kUpgradeNeeded,
-                 Fail(Code::kConflict,
-                      "these nodes run an older release that does not support this feature: {}. "
-                      "Upgrade them, or delete them if they no longer exist",
-                      names));
 }
 
 Result<void> NodeStore::SetState(const NodeId& node, std::string_view state) {

@@ -11,10 +11,12 @@
 
 #include "node/model/node_record.h"
 #include "node/store/event_store.h"
-#include "node/store/features.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {
+
+/// Seconds after which a node without a heartbeat is gone: it has missed three.
+inline constexpr double kNodeLivesFor = 30;
 
 /// The nodes, their capacity and their heartbeats.
 ///
@@ -30,10 +32,6 @@ class NodeStore {
   Result<void> Heartbeat(const NodeRecord& node);
   /// Writes only the time, which is cheap enough for every second.
   Result<void> Beat(const NodeId& node);
-  /// kConflict, with their names, if there are nodes whose release does not know this step of the
-  /// schema. They would ignore what is stored in its new tables and columns.
-  Result<void> CheckAllKnow(int step) const;
-  Result<std::string> OlderThan(int step) const;  ///< these names, with commas
   Result<void> SetState(const NodeId& node, std::string_view state);
   /// A drained node takes no new instances. kNotFound.
   Result<void> SetDrained(const NodeId& node, bool drained);
@@ -68,8 +66,5 @@ class NodeStore {
 /// All nodes except deleted ones, by name. `with_use`: with the resources that their instances use,
 /// which takes a query of all instances.
 Result<std::vector<NodeRecord>> SelectNodes(Database& database, bool with_use);
-
-/// The names of the nodes whose release does not know this step of the schema, with commas.
-Result<std::string> NodesOlderThan(Session& session, int step);
 
 }  // namespace sf::store

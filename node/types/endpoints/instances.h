@@ -221,7 +221,7 @@ inline constexpr Endpoint<Empty, void> kResetInstance = {{.id = "resetInstance",
                                                           .errors = {406, 409},
                                                           .latency = Latency::kGuest}};
 
-inline constexpr Endpoint<PowerOffRequest, void> kPowerOffInstance = {
+inline constexpr Endpoint<Empty, void> kPowerOffInstance = {
     {.id = "powerOffInstance",
      .method = kPost,
      .path = "/instances/{ref}/poweroff",

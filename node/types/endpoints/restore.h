@@ -7,8 +7,6 @@
 #include "node/types/instance_view.h"
 #include "node/types/restore.h"
 
-// The rebuilds that keep data have endpoints of their own, because an older node would ignore a new
-// field of kRebuildInstance, and make fresh disks.
 namespace sf::endpoints {
 
 inline constexpr Endpoint<Empty, std::vector<NamedSnapshotView>> kListNamedSnapshots = {

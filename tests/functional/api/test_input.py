@@ -50,7 +50,7 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         good = self.path == "/auth" or self.command == "GET" and self.path.endswith("/interfaces")
         self.send_response_only(200 if good else 400)
         self.end_headers()
-        fields = {"access_token": "t", "error": f"{self.path} {body}"}
+        fields = {"access_token": "t", "release": "99", "error": f"{self.path} {body}"}
         self.wfile.write(json.dumps([{"uuid": "nic"}] if good and self.command == "GET" else fields).encode())
 
     do_GET = do_POST = do_PUT = do_DELETE = answer

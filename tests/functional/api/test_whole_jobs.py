@@ -106,7 +106,7 @@ class Stranger(http.server.BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.send_response_only(200)
         self.end_headers()
-        self.wfile.write(b'{"access_token": "t", "reasons": true}' if self.path == "/auth" else b"7")
+        self.wfile.write(b'{"access_token": "t", "release": "99"}' if self.path == "/auth" else b"7")
 
     do_GET = do_POST = do_PUT = do_DELETE = answer
 

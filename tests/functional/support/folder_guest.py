@@ -54,7 +54,7 @@ class Cluster(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 200000\r\n\r\n" + bytes(100_000))
             self.rfile.read(1)
         else:
-            answers = {"auth": {"access_token": "token", "reasons": True}, "ticket": {"path": "/stream"}}
+            answers = {"auth": {"access_token": "token", "release": "99"}, "ticket": {"path": "/stream"}}
             body = json.dumps(answers.get(self.path.split("/")[-1], self.server.instance)).encode()
             self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 

@@ -57,16 +57,6 @@ TEST_CASE("Forward: the error names the node that cannot answer, and the reason"
              Contains("node a is not responding: "));
 }
 
-TEST_CASE("Forward: a node of an older release is named, and not taken for a missing object") {
-  const NodeId node("a");
-  const auto older = KnownThere(node, http::ErrorResponse(404, "path not found"));
-  REQUIRE_FALSE(older);
-  CHECK(older.error().message ==
-        "node a runs an older release that does not support this; upgrade it first");
-  CHECK(KnownThere(node, http::ErrorResponse(404, "instance web1 not found"))->status == 404);
-  CHECK(KnownThere(node, {.body = "{}"})->status == 200);
-}
-
 TEST_CASE("Forward: a node's API is called by http or https, as it has announced") {
   ClusterView view = Cluster(MemberState::kAlive, 13000);
   CHECK(ApiUrlOf(view, NodeId("a")).value() == "http://127.0.0.1:13000");

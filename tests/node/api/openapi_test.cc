@@ -105,13 +105,6 @@ TEST_CASE("OpenAPI: the document is complete, and has everything to which it ref
     CAPTURE(reference);
     CHECK(!Find(document, reference).is_null());
   }
-  // A released `sf apply` finds the requests by their names. Generated clients have the last type.
-  for (const char* const frozen :
-       {"GroupRequest", "InstanceRequest", "NetworkRequest", "ShortName"}) {
-    const std::string reference = std::string("#/components/schemas/") + frozen;
-    CHECK(!Find(document, reference).is_null());
-    references.insert(reference);
-  }
   for (const auto& [name, schema] : document["components"]["schemas"].items()) {
     CAPTURE(name);
     CHECK(references.contains("#/components/schemas/" + name));

@@ -21,7 +21,7 @@ struct TestRouter {
 
   store::Store store{{}, NodeId("n1"), {}};
   store::CurrentPicture rows{store, NodeId("n1"), "cluster", {}};
-  Auth auth{rows, store.namespaces, "secret", "", "", 1};
+  Auth auth{rows, store.namespaces, "secret", "", 1};
   NodeTokens tokens{NodeId("n1"), {}};
   Metrics metrics;
   Router router{auth, tokens, rows, metrics};

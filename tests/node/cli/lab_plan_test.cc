@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "node/cli/lab/lab_report.h"
-#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "tests/catch.h"
 
@@ -86,16 +85,6 @@ TEST_CASE("PlanLab: the lines follow the steps, and objects of others are never 
     CHECK_THAT(PlanLab(LabFile(), PresentLab(), steps).error().message,
                Catch::Contains("outside this file use it: theirs"));
   }
-}
-
-TEST_CASE("client::ReasonOfOlderNode: knows the messages of release 0.2.0") {
-  CHECK(client::ReasonOfOlderNode(400, "the agent in instance 1 is not ready") ==
-        Reason::kAgentNotReady);
-  CHECK(client::ReasonOfOlderNode(406, "instance 1 is error: no room") == Reason::kInError);
-  CHECK(client::ReasonOfOlderNode(406, "instance 1 is creating") == Reason::kNotReady);
-  CHECK(client::ReasonOfOlderNode(503, "no instance of group ci is ready to be taken") ==
-        Reason::kNoMemberReady);
-  CHECK(client::ReasonOfOlderNode(507, "no node has room") == Reason::kNoRoom);
 }
 
 }  // namespace sf::cli

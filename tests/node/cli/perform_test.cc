@@ -17,7 +17,7 @@ using Catch::Matchers::Contains;
 using nlohmann::json;
 using namespace std::chrono_literals;
 
-const json kToken = {{"access_token", "T"}};
+const json kToken = {{"access_token", "T"}, {"release", "99.0.0"}};
 
 endpoints::Endpoint<endpoints::Empty, void> At(std::string_view method, std::string_view path) {
   return {{.method = method, .path = path}};
@@ -82,7 +82,7 @@ TEST_CASE("ApiClient: an expired token is replaced once") {
   REQUIRE(client.Call(At("GET", "/old")));
   CHECK_THAT(session.server.Requests("/old").at(0), Contains("Authorization: Bearer T"));
   session.server.Put("/old", Refusal(401, "the token has expired"));
-  session.server.Put("/auth", {.body = json{{"access_token", "U"}}.dump()});
+  session.server.Put("/auth", {.body = json{{"access_token", "U"}, {"release", "99.0.0"}}.dump()});
   CHECK(ExitCodeOf(client.Call(At("GET", "/old")).error().code) == 4);
   CHECK(session.server.Requests("/auth").size() == 2);
   REQUIRE(session.server.Requests("/old").size() == 3);

@@ -38,17 +38,6 @@ with tarfile.open(sys.argv[1], "w") as archive:
   return done;
 }
 
-TEST_CASE("IsPacked: knows what the usual programs pack, and takes a disk for a disk") {
-  const test::TestDirectory folder;
-  std::ofstream(folder / "disk") << "QFI\xfb" << std::string(2000, '\0');
-  CHECK_FALSE(IsPacked(folder / "disk"));
-  for (const std::string pack : {"gzip -c", "xz -c", "zstd -qc", "tar -cf -", "zip -q -"}) {
-    CAPTURE(pack);
-    REQUIRE(RunProgram({"sh", "-c", R"(cd "$0" && $1 disk >packed)", folder.path(), pack}) == 0);
-    CHECK(IsPacked(folder / "packed"));
-  }
-}
-
 TEST_CASE("Unpack: links inside the path arrive") {
   const test::TestDirectory folder;
   CHECK(

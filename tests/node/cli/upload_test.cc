@@ -18,7 +18,7 @@ struct Scene {
   test::TestDirectory directory;
 
   Scene() {
-    server.Put("/auth", {.body = R"({"access_token": "T"})"});
+    server.Put("/auth", {.body = R"({"access_token": "T", "release": "99.0.0"})"});
     server.Put("/upload", {.body = R"({"uuid": "U"})"});
     server.Put("/upload/U", {.body = "null"});
     std::ofstream(directory / "file") << "hello";

@@ -53,12 +53,11 @@ TEST_CASE("Members: a silent node is shown with its witnesses, their evidence an
 TEST_CASE("Members: without a node that runs here, the error says what to do") {
   std::string folder = "/tmp/sf-members.XXXXXX";
   REQUIRE(::mkdtemp(folder.data()) != nullptr);
-  CHECK(FetchMembers(folder).error().message.find("no node has run here yet") == 0);
+  CHECK_THAT(FetchMembers(folder).error().message,
+             Catch::Contains("does not exist: start sf-node"));
+  CHECK_THAT(ReadLocalApi(folder).error().message, Catch::StartsWith("no node has run here yet"));
   std::ofstream(std::filesystem::path(folder) / "local_api.json") << "{}";
-  CHECK(FetchMembers(folder).error().message.find("is corrupt") != std::string::npos);
-  REQUIRE(WriteLocalApi(folder, {"http://127.0.0.1:1", "token"}));
-  CHECK(ReadLocalApi(folder)->token == "token");
-  CHECK(FetchMembers(folder).error().message.find("sf-node on this host is not responding") == 0);
+  CHECK_THAT(ReadLocalApi(folder).error().message, Catch::Contains("is corrupt"));
   std::filesystem::remove_all(folder);
 }
 

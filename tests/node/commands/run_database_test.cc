@@ -57,7 +57,7 @@ TEST_CASE("HowToStart: of copies with the same changes, exactly one begins") {
 }
 
 /// Returns the indices of the replicas that start, if all have the same position.
-std::vector<std::size_t> StartersAmong(const std::vector<std::optional<int>>& precedences) {
+std::vector<std::size_t> StartersAmong(const std::vector<int>& precedences) {
   std::vector<DatabasePeer> all;
   for (const auto& precedence : precedences) {
     all.push_back(Stopped(fmt::format("192.0.2.1{}", all.size()).c_str(), 7));
@@ -83,10 +83,6 @@ TEST_CASE("HowToStart: in a tie, a replica that may lack its last change loses")
   CHECK(starters(true, false, true) == Indices{1});
   CHECK(starters(true, false, false) == Indices{2});
   CHECK(starters(true, true, true) == Indices{0});
-  SECTION("unless an older release takes part, which would not know that") {
-    CHECK(StartersAmong({PrecedenceOf(false, true), std::nullopt, PrecedenceOf(true, false)}) ==
-          Indices{2});
-  }
 }
 
 TEST_CASE("DatabasePosition: is read as MariaDB prints it") {

@@ -126,12 +126,12 @@ TEST_CASE("JudgeCluster: an outage of the database is one line, and Docker is no
   CHECK(cluster.Problems().back() == "ApiErrors: n3: 500");
 }
 
-TEST_CASE("JudgeCluster: each missing replica is one alert, also beside an older release") {
+TEST_CASE("JudgeCluster: each missing replica is one alert") {
   JudgedCluster cluster;
-  for (const char* const node : {"n1", "n2", "n3"})
+  for (const char* const node : {"n1", "n2", "n3"}) {
     cluster.ReportOf(node).problems = {{"DatabaseCopyMissing", "a and b"}};
-  CHECK(cluster.Problems() == Lines{"DatabaseCopyMissing: a and b"});
-  cluster.ReportOf("n2").aspects["DatabaseCopyMissing"] = {{"a", "only a"}, {"b", "only b"}};
+    cluster.ReportOf(node).aspects["DatabaseCopyMissing"] = {{"a", "only a"}, {"b", "only b"}};
+  }
   CHECK(cluster.Found() == Alerts{{"DatabaseCopyMissing", "", "only a", false, "a"},
                                   {"DatabaseCopyMissing", "", "only b", false, "b"}});
 }

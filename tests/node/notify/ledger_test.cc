@@ -123,27 +123,6 @@ TEST_CASE("Ledger: alerts with the same key keep all causes") {
   CHECK_THAT(TheOnly(replay.Pass(6, alerts)), Contains("- NoProgress: a; b\n"));
 }
 
-TEST_CASE("Ledger: a problem that 57e6b11d has reported is not new") {
-  const SenderState saved = DecodeState(R"({"failures": {}, "ledger": {"checked_at": 1800000000,
-      "channels": {"id": {"reminded_at": 1799999000, "sent_at": 1799999300, "reported": {
-        "NearlyFull ": {"cause": "a; b", "is_notice": false, "name": "NearlyFull", "subject": ""}}}},
-      "incidents": {"NearlyFull ": {"absent_for": 0, "causes": [], "present_for": 1000, "relapses": 0,
-        "alert": {"cause": "a; b", "is_notice": false, "name": "NearlyFull", "subject": ""}}}}})");
-  Replay replay{.ledger = saved.ledger, .log = saved.ledger.channels.at("id")};
-  CHECK(replay.Pass(60, {NearlyFull("cpus"), NearlyFull("disk")}).empty());
-  CHECK_THAT(TheOnly(replay.Pass(60, {NearlyFull("cpus")})),
-             Contains("Resolved:\n- NearlyFull: no disk\n\nStill open:\n- NearlyFull: no cpus\n"));
-}
-
-TEST_CASE("Ledger: an older node's checks replace ours only if we have stopped checking") {
-  Replay replay;
-  replay.Pass(2, {NearlyFull("cpus")});
-  Merge(replay.ledger, {.checked_at = replay.now + 10}, replay.now + kCheckPeriod);
-  CHECK(replay.ledger.incidents.size() == 1);
-  Merge(replay.ledger, {.checked_at = replay.now + 90}, replay.now + 100);
-  CHECK(replay.ledger.incidents.empty());
-}
-
 /// A fault that comes and goes, and what the reader of the messages knows about it.
 struct Rhythm {
   Alert alert;

@@ -38,7 +38,7 @@ struct ProbedCluster {
   }
 
   ClusterView view;
-  ProbeRounds rounds{"new"};
+  ProbeRounds rounds;
   std::set<std::uint32_t> silent;
   std::set<std::uint32_t> narrow;
 };
@@ -105,17 +105,6 @@ TEST_CASE("ProbeRounds: a peer that gossip doubts is no fault of the mesh") {
   cluster.view.members[1].state = gossip::MemberState::kUnreachable;
   CHECK(cluster.Pass(1) == 0);
   CHECK(cluster.rounds.Faults().empty());
-}
-
-TEST_CASE("ProbeRounds: a peer of another release is judged only if it knows probes") {
-  ProbedCluster cluster(2);
-  cluster.view.members[1].advert.value().identity.version = "other";
-  cluster.silent = {2};
-  cluster.Pass(60);
-  CHECK(cluster.rounds.Faults().empty());
-  cluster.rounds.OnQuestion({2});
-  cluster.Pass(ProbeRounds::kMissesOfNewPeer + 1);
-  CHECK(cluster.rounds.Faults().size() == 1);
 }
 
 }  // namespace

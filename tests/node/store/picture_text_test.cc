@@ -153,8 +153,6 @@ TEST_CASE("PictureFile: always has the last picture, and stays small") {
     REQUIRE(ToText(RecallPicture(folder.path())) == text);
     REQUIRE(std::filesystem::file_size(path) < 3 * text.size());
   }
-  REQUIRE(file.SaveCompacted(picture));
-  CHECK(ReadWhole(path) == ToText(picture));
 }
 
 }  // namespace
