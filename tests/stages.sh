@@ -210,7 +210,7 @@ stage_host() {
 }
 
 # The scripts behind the README's two commands.
-stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins,upgrade_advice}.py tests/bench/suites_test.py; }
+stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins,upgrade_refusal}.py tests/bench/suites_test.py; }
 
 package_modules=(versions install run cluster database power_cut report revival)
 stage_package() {
@@ -222,22 +222,14 @@ stage_package() {
   done
 }
 
-# SF_RELEASES: only these commits.
+# From the previous release, node by node; and from 0.1.0, which has the oldest files, with all daemons stopped.
 stage_upgrade() {
-  local release
-  for release in ${SF_RELEASES:-ebc1711 11c2b25 5172b2d 11500d1 6629ef9 57e6b11d}; do
-    SF_RELEASE=$release package_tests upgrade
-    [ "$release" != ebc1711 ] || { package_tests stopped_upgrade; package_script line; continue; }
-    export SF_RELEASED=$root/build/released
-    rm -rf "$SF_RELEASED" && dpkg-deb -x "$(tests/package/of "$release")" "$SF_RELEASED"
-    functional_tests --row=test_released_programs
-    case $release in
-      11c2b25) functional_tests --row=test_lab_histories -k older_sf ;;
-      5172b2d) SF_OLDER_NODE=$SF_RELEASED/usr/bin/sf-node functional_tests --row=test_restore -k OlderNode ;;
-      11500d1) SF_NODE_11500D1=$SF_RELEASED/usr/bin/sf-node functional_tests --row=test_after_deletion -k FromRelease ;;
-    esac
-  done
-  [ -n "${SF_RELEASES-}" ] || package_script next_debian
+  package_tests upgrade
+  package_script rolling_upgrade
+  SF_RELEASE=ebc1711 package_tests upgrade
+  package_tests stopped_upgrade
+  package_script line
+  package_script next_debian
 }
 
 # SF_SEEDS: other lives, such as "$(seq 20)".

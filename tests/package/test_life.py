@@ -177,8 +177,10 @@ class Life:
             self.sf(f"node delete {name}")
 
     def upgrade(self):
-        for machine in self.random.sample(self.machines, len(self.machines)):
-            self.type(machine, "dpkg -i /this.deb")
+        for command in ("systemctl stop sf-node", "dpkg -i /this.deb", "systemctl is-enabled -q sf-node || exit 0;"
+                        " systemctl start sf-node"):
+            for machine in self.random.sample(self.machines, len(self.machines)):
+                self.type(machine, command)
         for machine in self.copies():
             self.type(machine, "systemctl restart sf-database")
             self.type(machine, "sf-node database", patient=True)

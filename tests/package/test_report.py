@@ -69,7 +69,7 @@ def test_no_secret_is_in_it(node: Machine) -> None:
         {SQL} -Nre "SELECT value FROM cluster WHERE name RLIKE 'key|secret|authority|identity'"
         cat certificates/node.pem; wg genkey
         sed -n 's,^SQL_URL=.*:\(.*\)@.*,\1,p' /etc/shakenfist/node.conf
-        jq -r .key ~/.shakenfist; jq -r .token local_api.json
+        jq -r .key ~/.shakenfist
         curl -sf --cacert certificates/authority.pem https://{node.address}:13000/auth -d @$HOME/.shakenfist |
           jq -r .access_token""").split()
     generated = [word for word in generated if len(word) >= 32]

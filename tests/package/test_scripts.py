@@ -33,6 +33,10 @@ def test_restarts(network, deb, tiny):
     run("restarts", deb, network)
 
 
+def test_rolling_upgrade(deb, deb_of, tiny):
+    run("restarts", deb, "lan", "--first", deb_of("b8dc2f5a"), "--steps", "go_back", "upgrade")
+
+
 def test_line_after_an_upgrade(deb, deb_of, tiny):
     run("line", deb, deb_of("ebc1711"))
 

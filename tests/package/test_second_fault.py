@@ -166,15 +166,12 @@ def test_deleting_frees_a_full_single_node(new_cluster: NewCluster) -> None:
 def test_daemon_restarts_on_a_full_disk(new_cluster: NewCluster, size: int) -> None:
     cluster = new_cluster(size=size)
     node = cluster.machines[-1]
-    local_api = node.disk / "shakenfist/local_api.json"
-    before = local_api.read_text()
     with cluster.in_use(), full_disk(node):
         await_failed_change(cluster, node)
         does("the daemon starts", node, "timeout 120 systemctl restart sf-node")
         comes("it names the disk on its socket", node,
               f"sf --local status | grep '{node.name}: .*GB of disk space free'")
         does("it has started only once", node, "systemctl show -P NRestarts sf-node | grep -x 0")
-    cluster.wait(lambda: local_api.read_text() != before, "local commands get the token of the new daemon")
 
 
 @with_both_mariadbs
@@ -220,11 +217,13 @@ def test_upgraded_replicas_get_the_new_options(new_cluster: NewCluster, deb_of: 
     def due() -> set[str]:
         return set(re.findall(r"\bn\d\b", (status_of(n1, "notices") or {}).get("RestartDue", "")))
 
+    for machine in cluster.machines:
+        does(f"{machine.name} stops, and is upgraded", machine, """set -e; mkdir -p /etc/dropbear ~/.ssh
+             cat >~/.ssh/authorized_keys; systemd-run dropbear -FRs
+             systemctl stop sf-node; dpkg --force-confold -i /this.deb""", typed=key)
+    for machine in cluster.machines:
+        does(f"{machine.name} starts", machine, "systemctl start sf-node")
     with cluster.in_use():
-        for machine in (n3, n2, n1):
-            does(f"{machine.name} is upgraded", machine, """set -e; mkdir -p /etc/dropbear ~/.ssh
-                 cat >~/.ssh/authorized_keys; systemd-run dropbear -FRs
-                 dpkg --force-confold -i /this.deb""", typed=key)
         cluster.wait(lambda: due() == {"n1", "n2", "n3"}, "all replicas are due for a restart")
         does("one restarts", n3, "systemctl restart sf-database")
         cluster.wait(lambda: cluster.works() and due() == {"n1", "n2"}, "the mixed group works, and the notice stays")

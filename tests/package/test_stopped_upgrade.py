@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from machines import LINK, Machine, check, comes, does, refuses, token_in
+from machines import LINK, SQL, Machine, check, comes, does, refuses, token_in
 from support import manual
 
 pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
@@ -66,11 +66,17 @@ def test_the_old_release_runs_an_instance_and_a_group(machines: list[Machine]) -
     check("both guests have a process", len(guests(machines).split()) == 2, guests(machines))
 
 
-def test_sf_upgrade_recommends_the_other_way(machines: list[Machine]) -> None:
+def test_sf_upgrade_refuses_and_prints_the_steps(machines: list[Machine]) -> None:
     first = machines[0]
-    # It then stops at its check of the health, because 0.1.0 has no "sf --local".
-    refuses("it names the old nodes", first, f"PATIENCE=1 /new/usr/bin/sf-upgrade /this.deb {first.address}",
-            r"older than 0\.5\.0: first \(0\.1\.0.*second.*third")
+    refuses("it names the old nodes", first, f"/new/usr/bin/sf-upgrade /this.deb {first.address}",
+            r"(?s)needs 0\.6\.0 or later.*first \(0\.1\.0.*second.*third.*systemctl stop sf-node")
+
+
+def test_a_new_daemon_does_not_start_beside_the_old_ones(machines: list[Machine]) -> None:
+    third = machines[2]
+    does("one node gets the new package", third, f"systemctl stop sf-node; {INSTALL} /this.deb")
+    refuses("its daemon prints the steps", third, "timeout 60 sf-node run", r"first \(0\.1\.0.*Stop sf-node on all")
+    does("the schema is as before", third, f"{SQL} -Ne 'SELECT MAX(version) FROM schema_version' | grep -x 23")
 
 
 def test_guests_run_through_the_steps_of_the_manual(machines: list[Machine]) -> None:

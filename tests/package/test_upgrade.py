@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Upgrades a node that `setup` of an older release has made, and goes back. See machines.py.
-SF_RELEASE names the commit of that release; the default is the newest one."""
+"""Upgrades a node that `setup` of the previous release has made, and goes back. See machines.py.
+SF_RELEASE names the commit of an older release, to which no node can go back."""
 
 import json
 import os
@@ -13,7 +13,8 @@ from machines import check, comes, does, wait_for
 from support.cluster import ROOT
 
 pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
-RELEASE = os.environ.get("SF_RELEASE", "57e6b11d")
+PREVIOUS = "b8dc2f5a"
+RELEASE = os.environ.get("SF_RELEASE", PREVIOUS)
 with_files = pytest.mark.skipif(RELEASE in ("ebc1711", "11c2b25"), reason="this release lacks some kinds of files")
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install"
 QEMU = "pgrep --oldest qemu-system"
@@ -187,6 +188,7 @@ def test_the_new_release_uses_the_old_files(files):
     files.use()
 
 
+@pytest.mark.skipif(RELEASE != PREVIOUS, reason="a node can only go back to the previous release")
 def test_the_node_goes_back_and_is_upgraded_again(machine):
     old = install(machine, "--allow-downgrades /old.deb")
     assert install(machine, "/this.deb") != old

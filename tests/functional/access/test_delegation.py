@@ -336,11 +336,6 @@ class Delegation(SfCommands, ThreeNodes):
 
     # ---- other features --------------------------------------------------------------------------
 
-    def test_a_budget_waits_for_older_nodes(self) -> None:
-        self.nodes[1].stop()
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 45 WHERE name = '{self.nodes[1].name}'")
-        self.assertIn(self.nodes[1].name, self.delegate(409, cpus=20)["error"])
-
     def test_a_restarted_node_knows_the_children_without_the_database(self) -> None:
         ann, bob = self.invite("ann"), self.invite("bob")
         instance = ann.wait(ann.create("box", placed_on=self.nodes[1].name)["uuid"], "created")["uuid"]

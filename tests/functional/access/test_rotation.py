@@ -33,8 +33,6 @@ class Rotation(ThreeNodes):
         self.assertIn("omit --authority", refusal("--authority"))
         second.stop()
         self.assertIn(f"node {second.name} is down", refusal())
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 38 WHERE name = '{second.name}'")
-        self.assertIn("older release", refusal())
         self.assertEqual(before, self.settings())
 
     def test_old_tokens_and_the_keys_of_deleted_machines_end(self) -> None:

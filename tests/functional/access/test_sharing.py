@@ -102,12 +102,3 @@ class Sharing(ThreeNodes):
         self.here.refused(400, "PUT", key, {"key": "again"})  # It would have ended, too.
         self.here.call("PUT", key, {"key": "again", "expires_in": 3600})
         self.assertEqual(200, self.here.bare("POST", "/auth", {"namespace": "team", "key": "again"}).status)
-
-    def test_what_an_older_node_would_ignore_is_refused_and_names_it(self):
-        older = self.nodes[2].name
-        self.nodes[2].stop()
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 19 WHERE name = '{older}'")
-        refused = self.admin.call("PUT", "/auth/namespaces/team/limits", {"cpus": 5}, 409)
-        self.assertIn(older, refused["error"])
-        self.assertEqual(409, self.create(self.here, delete_after=60).status)
-        self.here.refused(409, "POST", "/auth/namespaces/team/keys", {"key_name": "r", "key": "r", "read_only": True})

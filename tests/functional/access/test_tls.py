@@ -17,7 +17,7 @@ import threading
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, cluster, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, cluster, wait_for
 from support.manual import examples
 from support.three_nodes import ThreeNodes
 
@@ -208,22 +208,14 @@ class Https(ThreeNodes):
                 self.assertEqual(resumed, connection.session_reused)
                 session = connection.session
 
-    @slow
-    def test_an_older_release_cannot_join_while_it_would_open_something(self):
+    def test_an_older_release_cannot_join(self):
         def refusal(schema):
             return self.admin.request("POST", "/join", {
                 "secret": "0" * 32, "name": "older", "address": "192.0.2.9", "schema": schema}).error
 
-        self.here.call("POST", "/networks", {"name": "jobs", "netblock": "auto", "isolated": True})
-        self.assertIn("older release, which would open", refusal(48))
-        self.assertIn("token was not issued", refusal(49))
-        self.here.call("DELETE", "/networks/jobs")
-
-        box = self.here.create("box", network=[{"network_uuid": "default", "float": True, "from": "192.0.2.7"}])
-        self.addCleanup(self.here.delete, box["uuid"])
-        self.assertIn("older release, which would open", refusal(48))
-        self.here.call("POST", f"/interfaces/{box['interfaces'][0]['uuid']}/float", {"from": "all"})
-        self.assertIn("token was not issued", refusal(48))
+        newest = int(self.bed.sql(self.database, "SELECT MAX(step) FROM schema_steps")[0][0])
+        self.assertIn("this machine runs an older release", refusal(newest - 1))
+        self.assertIn("token was not issued", refusal(newest))
 
     def test_administrators_are_given_the_authority(self):
         ours = self.authority.file.read_text()

@@ -156,15 +156,6 @@ class LocalSocket(ThreeNodes):
         self.assertFalse(path.exists())
         self.assertIn("start sf-node", self.refusal(UNREACHABLE, SF, "--local", "node", "list"))
 
-    def test_members_needs_only_the_socket_or_only_the_file_of_an_older_daemon(self):
-        for name in ("local_api.json", "api.sock"):
-            path = self.first.storage / name
-            hidden = path.rename(path.with_name("hidden"))
-            done = self.first.tool("members", "--json")
-            hidden.rename(path)
-            self.assertEqual(0, done.returncode, f"without {name}: {done}")
-            self.assertEqual(2, len(json.loads(done.stdout)), f"without {name}")
-
 
 class ExpiredCertificate(unittest.TestCase):
 

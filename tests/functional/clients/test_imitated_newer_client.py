@@ -113,17 +113,3 @@ class NewerClient(ThreeNodes):
         self.assertIn("2000 GB of disk", self.create("plan", 507, dry_run=True, disk=disk)["error"])
         self.nodes[0].client("strangers", "secret").refused(
             404, "POST", "/instances", self.member(name="plan", dry_run=True, disk=disk))
-
-    def test_what_an_older_node_would_misread_needs_an_upgrade(self):
-        artifact = self.upload("older", disk_images.qcow2())["uuid"]
-        older = self.nodes[1]
-        older.stop()
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 31 WHERE name = '{older.name}'")
-        for field, fields in (("metadata.affinity", {"metadata": {"affinity": {"prefer_with_tag": ["a"]}}}),
-                              ("disk[0].base", {"disk": [{"base": f"sf://artifact/{artifact}"}]}),
-                              ("side_channels", {"side_channels": ["sf-agent2"]})):
-            with self.subTest(field):
-                group = {"name": "new", "instance": self.member(**fields)}
-                for refused in (self.create("new", 409, **fields), self.here.call("POST", "/groups", group, 409)):
-                    self.assertEqual(("upgrade_needed", field), (refused["reason"], refused["field"]))
-                    self.assertIn(older.name, refused["error"])

@@ -102,8 +102,6 @@ class Busy(ThreeNodes):
         self.addCleanup(self.sql, "DELETE FROM nodes WHERE name LIKE 'copy-%'")
         wait_for(lambda: len(self.admin.call("GET", "/nodes")) == 30, 10, "the nodes are known")
         self.assertLess(stored_bytes(), 2000)
-        self.sql("UPDATE nodes SET knows_schema = 44 WHERE name = 'copy-1'")
-        self.assertGreater(stored_bytes(), 5000)
 
     def test_a_rare_type_of_event_and_a_backup_are_read_without_scans(self) -> None:
         self.add_events(3000)

@@ -3,10 +3,7 @@
 
 import concurrent.futures
 import json
-import os
-import pathlib
 import re
-import unittest
 
 from instances import test_restore
 from model import marks
@@ -204,28 +201,3 @@ class AfterDeletion(SnapshotCase):
         self.assertIn("delete-snapshot", shown)
         self.refused(NOT_FOUND, "delete box before")
         self.client.wait(self.first["uuid"], "deleted")
-
-
-@unittest.skipUnless("SF_NODE_11500D1" in os.environ, "a slow variant: SF_NODE_11500D1 names that release's sf-node")
-class FromRelease(SnapshotCase):
-    prefix, port, options = "outlived", 22780, {}
-
-    @classmethod
-    def make(cls, host, name):
-        node = super().make(host, name)
-        node.program = pathlib.Path(os.environ["SF_NODE_11500D1"])
-        return node
-
-    def test_its_node_refuses_and_its_snapshot_works_during_the_upgrade(self):
-        written = self.snapshot()
-        for line in ("restore box before", "create copy --snapshot box/before"):
-            self.assertIn("older release", self.refused(REFUSED, line))
-        self.assertEqual([self.first["uuid"]], [one["uuid"] for one in self.client.call("GET", "/instances")])
-        self.instance("delete box")
-        self.node.stop()
-        self.node.program = "node/sf-node"
-        self.node.start()
-        self.wait_well()
-        self.assertIn("older release", self.refused(REFUSED, "restore box before --stopped"))
-        self.assertIn("metadata", self.warnings(f"restore box before -p {self.other.name}"))
-        self.assertEqual((written, written), (self.read(), self.clone("-p", self.other.name)[1]))

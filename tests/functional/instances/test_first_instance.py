@@ -183,9 +183,9 @@ class Hardware(NodeTest):
         self.client.call("POST", "/networks", {
             "name": "wires", "netblock": "10.11.0.0/24", "provide_dhcp": False, "provide_nat": False})
         nics = [{"network_uuid": "wires", "model": model}
-                for model in self.choices("InterfaceSpec", "model")]
+                for model in self.choices("InterfaceCreate", "model")]
         buses, models, screens = (self.choices(*field) for field in (
-            ("DiskSpec", "bus"), ("Video", "model"), ("Video", "vdi")))
+            ("DiskCreate", "bus"), ("VideoCreate", "model"), ("VideoCreate", "vdi")))
         self.assertEqual((4, 5, 3, 7), tuple(map(len, (buses, models, screens, nics))))
         made = {}
         for number, model in enumerate(models):
@@ -225,7 +225,8 @@ class GuestPower(NodeTest):
         self.client.call("POST", f"/instances/{uuid}/rebootsoft")
         self.client.wait_console(uuid, "TINY POWERBUTTON", 30, after=booted.end())
         booted = self.client.wait_console(uuid, "TINY BOOTS=3[^$]*TINY BOOTED", BOOT)
-        self.client.call("POST", f"/instances/{uuid}/poweroff", {"soft": True})
+        self.assertIn("poweroffsoft", self.client.refused(400, "POST", f"/instances/{uuid}/poweroff", {"soft": True}))
+        self.client.call("POST", f"/instances/{uuid}/poweroffsoft")
         self.client.wait_console(uuid, "TINY POWERBUTTON", 30, after=booted.end())
         self.wait_power(uuid, "off")
 

@@ -55,11 +55,6 @@ class Inline(SfCommands, TestCase):
         self.node.client().call("PUT", path, {"disk": gigabytes})
         self.addCleanup(self.node.client().call, "PUT", path, {"disk": 1000})
 
-    def add_older_node(self) -> None:
-        self.sql("INSERT INTO nodes (name, ip, fqdn, zone, software, state, heartbeat, cpu_limit, memory_limit_mb,"
-                 " disk_limit_gb, knows_schema) VALUES ('older', '192.0.2.9', '', '', '', 'stopped', 0, 0, 0, 0, 44)")
-        self.addCleanup(self.sql, "DELETE FROM nodes WHERE name = 'older'")
-
     def test_files_of_any_bytes_need_no_blob_and_no_quota(self) -> None:
         self.limit_disk(0)
         blobs = self.sql("SELECT COUNT(*) FROM blobs")
@@ -111,20 +106,14 @@ class Inline(SfCommands, TestCase):
                                      {"command_line": "true", "timeout": 1})
         self.assertIn("timeout", answer.warning)
 
-    def test_sf_keeps_the_mode_of_a_file_also_beside_an_older_node(self) -> None:
-        for is_mixed in (False, True):
-            if is_mixed:
-                self.add_older_node()
-            for size, mode in ((0, 0o600), (14, 0o750), (LIMIT + 1, 0o600)):
-                source, inside, back = (self.files / f"{name}-{size}-{is_mixed}" for name in ("a", "b", "c"))
-                source.write_bytes(os.urandom(size))
-                source.chmod(mode)
-                self.sf("instance", "upload", self.box, source, inside)
-                self.sf("instance", "download", self.box, inside, back)
-                self.assertEqual((source.read_bytes(), mode), (back.read_bytes(), back.stat().st_mode & 0o777))
-        self.assertIn("older release", self.fails(REFUSED, "instance", "execute", "--timeout", "5s", self.box,
-                                                  "touch", self.files / "ran"))
-        self.assertFalse((self.files / "ran").exists())
+    def test_sf_keeps_the_mode_of_a_file(self) -> None:
+        for size, mode in ((0, 0o600), (14, 0o750), (LIMIT + 1, 0o600)):
+            source, inside, back = (self.files / f"{name}-{size}" for name in ("a", "b", "c"))
+            source.write_bytes(os.urandom(size))
+            source.chmod(mode)
+            self.sf("instance", "upload", self.box, source, inside)
+            self.sf("instance", "download", self.box, inside, back)
+            self.assertEqual((source.read_bytes(), mode), (back.read_bytes(), back.stat().st_mode & 0o777))
 
     def test_sf_passes_input_and_exits_with_124_at_the_time_limit(self) -> None:
         self.assertEqual("HELLO", self.sf("instance", "execute", "--stdin", self.box, "tr a-z A-Z", stdin="hello"))

@@ -4,13 +4,10 @@
 import contextlib
 import http.client
 import json
-import os
-import pathlib
 import random
 import re
 import signal
 import time
-import unittest
 
 from model import marks
 from support import disk_images
@@ -392,34 +389,3 @@ class Kills(MarkedBox):
             kept = present
         self.rebuild("--undo")
         self.assertEqual(kept, self.read())
-
-
-@unittest.skipUnless("SF_OLDER_NODE" in os.environ, "a slow variant: SF_OLDER_NODE names the sf-node of commit 5172b2d")
-class OlderNode(MarkedBox):
-    prefix, port, options = "older", 22720, {}  # The test driver would forget its domains.
-
-    @classmethod
-    def make(cls, host, name):
-        node = super().make(host, name)
-        node.program = pathlib.Path(os.environ["SF_OLDER_NODE"])
-        return node
-
-    def test_sf_never_falls_back_and_all_works_after_the_upgrade(self):
-        written = self.write()
-        for node in self.nodes:
-            for words in ("rebuild box --snapshot before", "rebuild box --undo", "snapshot box --name before"):
-                for asked in self.nodes:
-                    self.assertIn("older release",
-                                  self.fails(REFUSED, "instance", *words.split(), SHAKENFIST_API_URL=asked.url))
-            self.assertEqual((self.first["uuid"], written, []),
-                             (self.place()[1], self.read(), self.client.call("GET", "/instances/box/snapshot")))
-            self.assertNotIn("before", self.sf("instance", "snapshots", "box"))
-            node.stop()
-            node.program = "node/sf-node"
-            node.start()
-            self.wait_well()
-        before, later = self.snapshot(), self.write()
-        self.rebuild("--snapshot", "before")
-        self.assertEqual(before, self.read())
-        self.rebuild("--undo")
-        self.assertEqual(later, self.read())

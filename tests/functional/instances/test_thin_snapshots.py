@@ -106,10 +106,3 @@ class ThinSnapshots(ThreeNodes, SfTest):
         wait_for(lambda: len(nodes()) == 2, 60, "a second node keeps it", lambda: str(nodes()))
         for node in self.nodes:
             self.assertNotIn(f"blob copied blob={below}", node.log.read_text())
-
-    def test_while_a_node_has_an_older_release_copies_are_complete(self):
-        uuid = self.create("early", cluster().images.offer("/thin/early.qcow2", disk_images.qcow2()))
-        self.nodes[2].stop()
-        self.addCleanup(self.nodes[2].start)
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 22 WHERE name = '{self.nodes[2].name}'")
-        self.assertIsNone(self.snapshot(uuid)["vda"]["depends_on"])

@@ -6,7 +6,6 @@ import contextlib
 import os
 import re
 import shutil
-import socket
 
 from support.case import NodeTest, guest, user_data
 from support.cluster import ROOT, slow, wait_for
@@ -39,14 +38,12 @@ class VirtualHardware(NodeTest):
         """libvirt reads it from the guest's cgroup."""
         return int(re.search(r"cpu_shares *: (\d+)", self.node.virsh("schedinfo", self.node.domain(uuid)))[1])
 
-    def test_each_cpu_weighs_as_much_as_an_older_guest_which_gets_its_shares_while_it_runs(self):
+    def test_each_cpu_weighs_as_much_as_a_guest_without_shares(self):
         with contextlib.ExitStack() as older:
             self.use_older_template(older)
-            old, tuned = self.start("old", cpus=2), self.start("tuned", cpus=2)
-            usual = self.cpu_weight(old)
-            self.node.virsh("schedinfo", self.node.domain(tuned), "--live", "cpu_shares=77")
-        guests = [self.start("one"), self.start("four", cpus=4), old, tuned]
-        self.assertEqual([usual, 4 * usual, 2 * usual, 77], [self.cpu_weight(uuid) for uuid in guests])
+            usual = self.cpu_weight(self.start("old", cpus=2))
+        guests = [self.start("one"), self.start("four", cpus=4)]
+        self.assertEqual([usual, 4 * usual], [self.cpu_weight(uuid) for uuid in guests])
 
     @slow
     def test_a_large_guest_starts_on_a_host_without_the_cgroup_for_cpus(self):
@@ -89,10 +86,10 @@ class VirtualHardware(NodeTest):
         self.assertEqual({"keys"}, self.shortcuts("older"))
 
     @slow
-    def test_only_an_older_guest_can_suspend_and_start_wakes_it(self):
+    def test_a_guest_cannot_suspend_and_keeps_the_devices_of_an_older_template(self):
         uuid = self.client.create("sleeper", self.offer("tiny", guest("tiny")), memory=128,
                                   user_data=user_data(DESCRIBE))["uuid"]
-        port = self.client.wait(uuid, "created")["console_port"]
+        self.client.wait(uuid, "created")
         domain = self.node.domain(uuid)
         described = r"SLEEP=(.*) PCI=(\w+)[\s\S]*TINY BOOTED"
         new = self.client.wait_console(uuid, described, BOOT)
@@ -105,13 +102,6 @@ class VirtualHardware(NodeTest):
         old = self.client.wait_console(uuid, described, BOOT, after=new.end())
         self.assertIn("[deep]", old[1])
         self.assertEqual(new[2], old[2])
-        with socket.create_connection((self.bed.address(self.node.host), port), BOOT) as console:
-            for call in ("poweron", "unpause"):
-                console.sendall(f"\necho mem >/sys/power/state; echo WOKEN''={call}\n".encode())
-                wait_for(lambda: "pmsuspended" in self.node.virsh("domstate", domain), 30, "it is suspended",
-                         lambda: self.client.console(uuid))
-                self.client.call("POST", f"/instances/{uuid}/{call}")
-                self.client.wait_console(uuid, f"WOKEN={call}", 30)
 
     def test_the_io_thread_does_not_poll(self):
         uuid = self.client.create("quiet")["uuid"]

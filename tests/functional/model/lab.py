@@ -102,14 +102,13 @@ def edit(rng, lab):
 # ---- spellings -----------------------------------------------------------------------------------
 
 class Speller:
-    """Writes a lab in one of many ways that all mean the same. With `released`, it writes only as 11c2b25 can read
-    it."""
+    """Writes a lab in one of many ways that all mean the same."""
 
-    def __init__(self, rng, images, released=False):
-        self.rng, self.images, self.released = rng, images, released
+    def __init__(self, rng, images):
+        self.rng, self.images = rng, images
 
     def either(self, long_form, short_form):
-        return long_form if self.released or self.rng.random() < 0.5 else short_form
+        return long_form if self.rng.random() < 0.5 else short_form
 
     def network(self, name, network):
         entry = {"name": name, "netblock": network["block"] + ".0/24", "provide_dhcp": False}
@@ -164,7 +163,7 @@ class Speller:
         file = {"name": "lab", "networks": [self.network(*item) for item in lab["networks"].items()],
                 "instances": instances, "groups": [self.group(*item) for item in lab["groups"].items()]}
         if self.rng.random() < 0.3:
-            return json.dumps(file, indent=self.rng.choice((None, 2)), ensure_ascii=not self.released)
+            return json.dumps(file, indent=self.rng.choice((None, 2)))
         return yaml.safe_dump(copy.deepcopy(file), default_flow_style=self.rng.choice((None, False)), sort_keys=False,
                               allow_unicode=self.rng.random() < 0.5)
 

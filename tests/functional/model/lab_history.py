@@ -18,7 +18,6 @@ from support.cluster import SF, cluster, wait_for
 from support.saboteur import Saboteur
 
 NOTHING = "nothing to change\n"
-# These rules have names, because the test of an older sf looks for them.
 REFUSAL_KEEPS_DISKS = "no disk goes for a change that cannot work"
 DEADLINE_FOLLOWS_FILE = "a deadline changes if its value in the file has changed, and only then"
 DISK_STAYS = "a disk stays if its instance can change in place"
@@ -33,12 +32,12 @@ Run = collections.namedtuple("Run", "status output errors")
 class LabHistory:
     """`counts` has the steps: edits, changes by hand, and runs of sf. `broken` has the rules that did not hold."""
 
-    def __init__(self, nodes, seed, counts, program=SF):
-        self.nodes, self.counts, self.program = nodes, counts, program
+    def __init__(self, nodes, seed, counts):
+        self.nodes, self.counts = nodes, counts
         self.rng = random.Random(seed)
         images = cluster().images
         good = images.offer("/labs/good", disk_images.qcow2())
-        self.speller = model.Speller(self.rng, {"good": good, "missing": good + "-missing"}, released=program != SF)
+        self.speller = model.Speller(self.rng, {"good": good, "missing": good + "-missing"})
         self.admin = nodes[0].client()
         self.client = nodes[0].client(f"lab-{uuid.uuid4().hex[:8]}", "secret")
         self.applied = {"networks": {}, "instances": {}, "groups": {}}
@@ -93,7 +92,7 @@ class LabHistory:
         with open(writing, "w", encoding="utf-8") as pipe:
             pipe.write(text)
         with open(reading, encoding="utf-8") as pipe:
-            return subprocess.Popen([self.program, *words], env=environment, encoding="utf-8", stdin=pipe,
+            return subprocess.Popen([SF, *words], env=environment, encoding="utf-8", stdin=pipe,
                                     stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def finish(self, process):
@@ -215,7 +214,7 @@ class LabHistory:
 
     def accept(self, text, lab, before, dry_run, began):
         how = self.rng.choice(("plain", "plain", "plain", "twice", "killed", "failed"))
-        if how in ("killed", "failed") and self.program == SF:
+        if how in ("killed", "failed"):
             self.run_disturbed(text, lab, before, kills=how == "killed")
         run = self.run_twice_at_once(text) if how == "twice" else self.apply(text)
         self.check(run.status == 0, IS_APPLIED, run)

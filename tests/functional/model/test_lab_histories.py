@@ -7,11 +7,8 @@ SF_STEPS=N runs new seeds until they have made N steps. SF_SEED=N repeats a seed
 import collections
 import itertools
 import os
-import pathlib
 import random
-import unittest
 
-from model import lab_history
 from model.lab_history import LabHistory
 from support.cluster import LONG
 from support.three_nodes import ThreeNodes
@@ -49,20 +46,3 @@ class LabHistories(ThreeNodes):
                         self.fail(history.story())
             print(f"\nseed {seed}: {steps_in(self.counts)} steps, {dict(self.counts)}", end=" ", flush=True)
         self.assertGreater(self.counts["(refused)"], 0)
-
-    @unittest.skipUnless("SF_RELEASED" in os.environ, "a slow variant: tests/run --only upgrade")
-    def test_the_rules_find_the_faults_of_an_older_sf(self):
-        program = pathlib.Path(os.environ["SF_RELEASED"]) / "usr/bin/sf"
-        missing = {lab_history.REFUSAL_KEEPS_DISKS, lab_history.DEADLINE_FOLLOWS_FILE, lab_history.DISK_STAYS,
-                   lab_history.NO_TWINS}
-        for seed in itertools.takewhile(lambda _: missing, range(100)):
-            with LabHistory(self.nodes, seed, self.counts, program) as history:
-                for _ in range(ROUNDS):
-                    history.play_round()
-                    found = missing & set(history.broken)
-                    if found or history.is_lost():
-                        break
-                    history.broken.clear()
-            missing -= found
-            print(f"\nseed {seed}: {sorted(found)}", end=" ", flush=True)
-        self.assertEqual(set(), missing)

@@ -251,18 +251,14 @@ class OneHost(DualStack):
         self.assertIn("ipv6: true", file.read_text())
         self.assertIn("nothing to change", self.sf("apply", str(file)))
 
-    def test_other_flags_and_older_nodes_are_refused(self) -> None:
+    def test_other_flags_and_a_small_mtu_are_refused(self) -> None:
         wanted = {"name": "lab", "netblock": "auto"}
         for field, value in (("any_address", True), ("provide_dhcp", False)):
             answer = self.client.request("POST", "/networks", {**wanted, "ipv6": True, field: value})
             self.assertEqual(400, answer.status)
             self.assertIn(field, answer.error)
-        self.bed.sql(self.database, "CREATE TEMPORARY TABLE older SELECT * FROM nodes;"
-                                    "UPDATE older SET name = 'older', knows_schema = 38, state = 'stopped';"
-                                    "INSERT INTO nodes SELECT * FROM older")
-        self.addCleanup(self.bed.sql, self.database, "DELETE FROM nodes WHERE name = 'older'")
-        for more in ({"ipv6": True}, {"reach": [SERVER]}):
-            answer = self.client.request("POST", "/networks", {**wanted, **more})
-            self.assertEqual((409, "upgrade_needed"), (answer.status, answer.json["reason"]))
-        self.bed.sql(self.database, "UPDATE nodes SET mtu = 1280 WHERE name = 'older'")
+        self.bed.sql(self.database, "CREATE TEMPORARY TABLE narrow SELECT * FROM nodes;"
+                                    "UPDATE narrow SET name = 'narrow', mtu = 1280, state = 'stopped';"
+                                    "INSERT INTO nodes SELECT * FROM narrow")
+        self.addCleanup(self.bed.sql, self.database, "DELETE FROM nodes WHERE name = 'narrow'")
         self.assertIn("needs an MTU of 1330", self.client.request("POST", "/networks", {**wanted, "ipv6": True}).error)

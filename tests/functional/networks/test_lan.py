@@ -330,17 +330,5 @@ class Lan(SfCommands, LanNodes):
         file.write_text(self.run_sf("export").stdout)
         self.sf("apply", "--adopt", str(file))
         self.assertEqual(made["uuid"], self.client.call("GET", "/networks/lan")["uuid"])
-        as_older_sf_exports = {key: made[key] for key in ("name", "netblock", "provide_dhcp", "provide_nat")}
-        self.assertIn("bridge br0", self.admin.refused(409, "PUT", "/networks/lan",
-                                                       {**as_older_sf_exports, "replace": True}))
-        for change, is_warned in (({"name": "restored"}, True), ({"name": "far", "netblock": "10.8.0.0/24"}, False)):
-            answer = self.admin.request("POST", "/networks", {**as_older_sf_exports, **change})
-            self.assertEqual((200, is_warned), (answer.status, "isolated mesh" in answer.headers.get("Warning", "")))
-
-    def test_it_waits_for_older_nodes(self) -> None:
-        self.nodes[2].stop()
-        self.bed.sql(self.database, "UPDATE nodes SET knows_schema = 39 WHERE name = 'lan-3'")
-        self.assertIn("older release", self.admin.refused(409, "POST", "/networks", REQUEST))
-        self.bed.sql(self.database, "UPDATE nodes SET knows_schema = 44 WHERE name = 'lan-3'")
-        self.assertIn("older release", self.admin.refused(409, "POST", "/networks", {**REQUEST, "any_address": True}))
-        self.network()
+        without_bridge = {key: made[key] for key in ("name", "netblock", "provide_dhcp", "provide_nat")}
+        self.assertIn("bridge br0", self.admin.refused(409, "PUT", "/networks/lan", {**without_bridge, "replace": True}))

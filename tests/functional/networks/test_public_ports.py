@@ -217,10 +217,6 @@ class PublicPorts(ThreeNodes):
         self.admin.refused(400, "PUT", "/auth/namespaces/team/public-ports", {"ports": "80/tcp"})
         shown = json.loads(self.sf("--json", "namespace", "public-ports", "strangers", "443,80"))
         self.assertEqual("80,443", shown["public_ports"])
-        self.nodes[1].stop()
-        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 34 WHERE name = '{self.nodes[1].name}'")
-        answer = self.here.request("POST", "/instances/far/public-ports", {"port": PRIVATE})
-        self.assertEqual((409, "upgrade_needed"), (answer.status, answer.json["reason"]))
 
     def test_a_program_of_a_node_keeps_its_port(self):
         with stand_ins.running(self.bed, self.hosts[0], "python3", "-c", SERVER, "node", str(PUBLIC)):

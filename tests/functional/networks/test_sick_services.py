@@ -137,8 +137,6 @@ class OneNode(ServedGuest):
 
     @slow
     def test_a_lost_release_is_repeated(self) -> None:
-        self.restart_with_dnsmasq_option(self.nodes[0], "leasefile-ro")  # as in the template of release 0.3
-        self.wait_guest_is_served()
         dnsmasq = self.dnsmasq_pid()
         nft = "h1", "nsenter", "-n", "-t", dnsmasq, "nft"
         self.bed.run(*nft, """table ip lossy { chain out {

@@ -57,18 +57,6 @@ class Arm64Cluster(ThreeNodes):
         old.start()
         old.stop()
 
-    def test_a_node_that_reports_no_architecture_gets_no_instance(self):
-        # This is the row of an older release, which would join without a check.
-        self.bed.sql(self.database, """INSERT INTO nodes (name, ip, fqdn, zone, software, state, heartbeat, cpu_limit,
-            memory_limit_mb, disk_limit_gb) VALUES ('older', '192.0.2.1', 'older', 'default', '0.2.0', 'created',
-            UNIX_TIMESTAMP() + 600, 99, 99999, 999)""")
-        self.addCleanup(self.bed.sql, self.database, "DELETE FROM nodes WHERE name = 'older'")
-        self.node.stop()
-        self.node.start()
-        answer = self.node.client().request("POST", "/instances", {
-            "name": "large", "cpus": 1, "memory": 128, "disk": [{"size": 1}], "placed_on": "older"})
-        self.assertIn("runs amd64 guests", answer.error)
-
     def test_a_backup_is_not_restored_for_the_other_architecture(self):
         backup = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "backup"
         self.assertEqual(0, self.node.tool("backup", backup).returncode)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes on three hosts with one database: members join and leave, and all nodes notice."""
 
-import json
 import re
 import time
 
@@ -49,11 +48,7 @@ class Trio(ThreeNodes):
         self.assertRegex(done.stdout, r"(?m)^trio-2 \* .* alive ")
         own = self.members(self.nodes[1])[self.nodes[1].name]
         self.assertGreater(own["since"], LOADED, "the daemon has started after this module was loaded")
-        secret = self.nodes[1].storage / "local_api.json"
-        self.assertEqual(0o600, secret.stat().st_mode & 0o777)
-        login = {"Authorization": f"Bearer {json.loads(secret.read_text())['token']}"}
-        answers = [self.nodes[1].client().bare("GET", path, headers=login) for path in ("/members", "/instances")]
-        self.assertEqual([200, 401], [answer.status for answer in answers])
+        self.assertEqual(401, self.nodes[1].client().bare("GET", "/members").status)
 
     def test_figures_of_the_protocol_are_metrics(self):
         text = self.nodes[0].client().bare("GET", "/metrics").text

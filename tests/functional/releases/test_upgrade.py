@@ -9,14 +9,13 @@ import http.client
 import itertools
 import json
 import os
-import pathlib
 import subprocess
 import time
 import unittest
 
 from support.background import Background
 from support.client import DEADLINE
-from support.cluster import BUILD, HOSTS, LONG, ROOT, slow, wait_for
+from support.cluster import BUILD, HOSTS, LONG, slow, wait_for
 from support.manual import commands
 from support.three_nodes import ThreeNodes
 
@@ -215,17 +214,15 @@ class Upgrade(TwoReleases):
         self.assertEqual(qemu, self.nodes[1].qemu(self.instance))
         self.assert_all_work()
 
-        # Releases do not work together if their schemas are two versions apart.
-        self.bed.sql(self.database, f"INSERT INTO schema_version VALUES ({before + 2}, 0); SELECT 1")
-        self.addCleanup(self.bed.sql, self.database,
-                        f"DELETE FROM schema_version WHERE version = {before + 2}; SELECT 1")
+        # The next release has stored something that this one would misread.
+        self.bed.sql(self.database, "INSERT INTO schema_version VALUES (27, 0); SELECT 1")
+        self.addCleanup(self.bed.sql, self.database, "DELETE FROM schema_version WHERE version = 27; SELECT 1")
         last = self.nodes[2]
         last.stop()
         last.program = NOW
         last.start(wait=False)
         self.assertEqual(1, last.ended())
-        self.assertIn(f"schema version {before + 2} is too new: this sf-node supports version {before}",
-                      last.tail())
+        self.assertIn("schema version 27 is too new", last.tail())
         self.assertIn("upgrade this sf-node", last.tail())
         last.program = NEXT
 
@@ -243,57 +240,6 @@ class Upgrade(TwoReleases):
         self.wait_well()
         self.assertEqual("created", first.client().show(self.instance)["state"])
         self.assertEqual(qemu, self.nodes[1].qemu(self.instance))
-
-
-@slow
-class FromRelease010(TwoReleases):
-    """The real daemon of commit ebc1711 runs beside this release and the next one."""
-
-    prefix, port = f"old{os.getpid()}", 15550
-
-    @classmethod
-    def setUpClass(cls):
-        package = subprocess.check_output([ROOT / "tests/package/of", "ebc1711"], text=True)
-        cls.old = pathlib.Path(package.strip()).parent / NOW
-        super().setUpClass()
-
-    @classmethod
-    def make(cls, host, name):
-        node = super().make(host, name)
-        node.program = cls.old
-        return node
-
-    def test_it_restarts_on_the_newest_schema_writes_and_makes_a_backup_that_can_be_restored(self):
-        newest, present, old = self.nodes
-        qemu = present.qemu(self.instance)
-        self.assertEqual(23, self.version())
-        self.restart(present, NOW)
-        steps = self.steps()
-        self.restart(newest, NEXT)
-        self.assertEqual((24, steps + 2), (self.version(), self.steps()))
-        self.restart(old, self.old)
-        self.wait_well()
-        self.assert_all_work()
-        self.assert_served()
-        old.client().call("PUT", f"/instances/{self.instance}/metadata/by", {"value": "0.1.0"})
-        known = self.bed.sql(self.database, "SELECT knows_schema FROM nodes ORDER BY name")
-        self.assertEqual([24 + steps + 2, 24 + steps, 23], [int(step) for step, in known])
-
-        self.assertEqual(0, old.tool("backup", self.backup).returncode)
-        for node in self.nodes:
-            node.stop()
-        for old.program in (self.old, NOW):
-            self.assertIn("the backup has schema version", old.tool("restore", "--replace", self.backup).stderr)
-        old.program = NEXT
-        done = old.tool("restore", "--replace", self.backup)
-        self.assertEqual(0, done.returncode, done)
-        self.assertEqual([["kept"]], self.bed.sql(self.database, "SELECT name FROM next_release"))
-        old.program = self.old
-        for node in self.nodes:
-            node.start()
-        self.wait_well()
-        self.assertEqual({"by": "0.1.0"}, newest.client().show(self.instance)["metadata"])
-        self.assertEqual(qemu, present.qemu(self.instance))
 
 
 @slow

@@ -22,7 +22,6 @@ import socket
 import subprocess
 import time
 import unittest
-import urllib.parse
 import urllib.request
 
 from bed import Bed as HostsBed, why_no_hosts
@@ -283,22 +282,16 @@ class Node:
 
     def members(self):
         """The list of `sf-node members --json`, which is empty if the node does not answer. Tests poll it, and a
-        start of sf-node is expensive, so this sends the command's request itself, unless that needs TLS."""
-        try:
-            api = json.loads(pathlib.Path(
-                f"{self.bed.proc(self.host)}/root{self.options['STORAGE_PATH']}/local_api.json").read_text())
-        except FileNotFoundError:
-            return []
-        url = urllib.parse.urlsplit(api["url"])
-        if url.scheme == "https":
-            done = self.tool("members", "--json")
-            return json.loads(done.stdout) if done.returncode == 0 else []
-        connection = http.client.HTTPConnection(url.netloc)
-        connection.sock = self.bed.socket_on(self.host)
+        start of sf-node is expensive, so this sends the command's request itself."""
+        connection = http.client.HTTPConnection("localhost")
+        connection.sock = socket.socket(socket.AF_UNIX)
         try:
             connection.sock.settimeout(DEADLINE)
-            connection.sock.connect((url.hostname, url.port))
-            connection.request("GET", "/members", headers={"Authorization": f"Bearer {api['token']}"})
+            # The path of a socket has at most 107 bytes.
+            path = os.open(f"{self.bed.proc(self.host)}/root{self.options['STORAGE_PATH']}/api.sock", os.O_PATH)
+            with os.fdopen(path, "rb", buffering=0):
+                connection.sock.connect(f"/proc/self/fd/{path}")
+            connection.request("GET", "/members")
             answer = connection.getresponse()
             return json.load(answer) if answer.status == 200 else []
         except (OSError, http.client.HTTPException):
@@ -385,8 +378,7 @@ class Node:
     def services(self):
         """The last report of the node's sf-services. An empty report if it never ran."""
         try:
-            reports = [*self.bed.proc(self.host).glob(f"root/run/sf-services/????????-{self.name}/status.json"),
-                       *self.storage.glob("services/status.json")]  # where releases up to 0.3 have it
+            reports = self.bed.proc(self.host).glob(f"root/run/sf-services/????????-{self.name}/status.json")
             return json.loads(max(reports, key=os.path.getmtime).read_text())
         except (OSError, RuntimeError, ValueError):
             return {"serving": False, "networks": {}}

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <future>
+#include "node/base/release.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/types/endpoints/instances.h"
 #include "tests/catch.h"
@@ -73,6 +74,26 @@ TEST_CASE("ApiClient: a refused login has exit status 4, and nothing else is req
   const Error error = session.Refused("/instances");
   CHECK(ExitCodeOf(error.code) == 4);
   CHECK(session.server.Requests("/instances").empty());
+}
+
+TEST_CASE("ApiClient: changes go only to nodes of its release or a later one") {
+  Session older;
+  Session upgraded;
+  older.server.Put("/auth", {.body = R"({"access_token": "T"})"});
+  upgraded.server.Put(
+      "/auth", {.body = json{{"access_token", "T"}, {"release", ThisVersion() + "+g0"}}.dump()});
+  for (Session* node : {&older, &upgraded}) node->server.Put("/x", {.body = "[]"});
+
+  CHECK(older.Client().Call(At("GET", "/x")));
+  CHECK_THAT(older.Client().Call(At("POST", "/x")).error().message,
+             Contains("get the cluster's own sf"));
+  ApiClient both({.url = older.server.Url(""),
+                  .name_space = "n",
+                  .key = "k",
+                  .others = {upgraded.server.Url("")}});
+  CHECK(both.Call(At("DELETE", "/x")));
+  CHECK(older.server.Requests("/x").size() == 1);
+  CHECK(upgraded.server.Requests("/x").size() == 1);
 }
 
 TEST_CASE("ApiClient: an expired token is replaced once") {

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The real programs of the previous release beside today's: the rules of docs/upgrades.md."""
+
+import json
+import pathlib
+import subprocess
+
+from releases.test_released import PREVIOUS
+from support import disk_images
+from support.cluster import ROOT, Node, cluster, slow, wait_for
+from support.sf_program import REFUSED, SfCommands
+from support.three_nodes import ThreeNodes
+
+TODAY = "node/sf-node"
+OFFICE = "203.0.113.0/24"
+BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "network": [{"network_uuid": "front"}]}
+RESTRICTED = {"port": 22, "from": [OFFICE]}
+
+
+@slow
+class PreviousRelease(SfCommands, ThreeNodes):
+    prefix, port = "previous", 18400
+    hosts = ("h1", "h2")
+    options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": "16"}
+    programs = ROOT / "build" / PREVIOUS / "unpacked/usr/bin"
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        package = subprocess.check_output([ROOT / "tests/package/of", PREVIOUS], text=True).strip()
+        subprocess.check_call(["dpkg-deb", "-x", package, cls.programs.parents[1]])
+        super().setUpClass()
+
+    @classmethod
+    def make(cls, host: str, name: str) -> Node:
+        node = super().make(host, name)
+        node.program = cls.programs / "sf-node"
+        return node
+
+    def restart_as(self, node: Node, program: str | pathlib.Path) -> None:
+        node.stop()
+        node.program = program
+        node.start()
+        self.wait_well()
+
+    def old_sf(self, *words: str, stdin: str = "") -> str:
+        return subprocess.check_output([self.programs / "sf", *words], env=self.environment(), input=stdin, text=True,
+                                       timeout=300)
+
+    def sources(self, node: Node) -> dict[int, list[str]]:
+        client = node.client()
+        ports = client.call("GET", "/instances/box/ports") + client.call("GET", "/groups/web")["ports"]
+        return {one["port"]: one.get("from") or [] for one in ports}
+
+    def expect_sources(self, expected: dict[int, list[str]]) -> None:
+        for node in self.nodes:
+            wait_for(lambda node=node: self.sources(node) == expected, 10, f"{node.name} shows {expected}",
+                     lambda node=node: str(self.sources(node)))
+
+    def test_an_upgrade_and_both_ways_back(self) -> None:
+        self.node, other = self.nodes
+        self.client = self.node.client()
+        old_node = self.programs / "sf-node"
+        image = cluster().images.offer("/previous/image", disk_images.qcow2())
+        lab = json.dumps({
+            "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}],
+            "instances": [{**BLANK, "name": "box", "disk": [{"base": image}], "ports": [80, RESTRICTED]}],
+            "groups": [{"name": "web", "instance": BLANK, "ports": [{**RESTRICTED, "port": 2222}]}]})
+        self.old_sf("apply", "-", stdin=lab)
+        self.assertEqual(0, self.node.tool("backup", "/srv/previous.backup").returncode)
+        sources = {80: [], 22: [OFFICE], 2222: [OFFICE]}
+
+        self.assertIn("box", self.sf("instance", "list"))
+        self.assertIn("get the cluster's own sf", self.fails(REFUSED, "instance", "delete", "box"))
+
+        self.restart_as(other, TODAY)
+        self.expect_sources(sources)
+        both = {"SHAKENFIST_API_URL": f"{self.node.url},{other.url}"}
+        self.assertEqual("nothing to change\n", self.sf("apply", "-", stdin=lab, **both))
+        self.sf("instance", "publish", "box", "443", "--from", OFFICE, **both)
+        self.sf("group", "publish", "web", "8443", "--from", OFFICE, **both)
+        self.old_sf("instance", "publish", "box", "444", "--from", OFFICE)
+        self.sf("instance", "unpublish", "box", "22", **both)
+        sources = {80: [], **dict.fromkeys((443, 444, 2222, 8443), [OFFICE])}
+        self.expect_sources(sources)
+
+        self.restart_as(other, old_node)
+        self.expect_sources(sources)
+
+        for node in self.nodes:
+            self.restart_as(node, TODAY)
+        self.old_sf("apply", "-", stdin=lab)
+        self.assertEqual("nothing to change\n", self.sf("apply", "-", stdin=lab))
+        self.expect_sources({80: [], 22: [OFFICE], 2222: [OFFICE]})
+
+        # CheckAllUpgraded() writes this row.
+        self.bed.sql(self.database, "INSERT IGNORE INTO schema_version VALUES (26, 0)")
+        for node in self.nodes:
+            node.stop()
+            node.program = old_node
+        other.start(wait=False)
+        self.assertEqual(1, other.ended())
+        self.assertIn("schema version 26 is too new", other.tail())
+        done = self.node.tool("restore", "--replace", "/srv/previous.backup")
+        self.assertEqual(0, done.returncode, done)
+        for node in self.nodes:
+            node.start()
+        self.assertEqual("created", self.client.show("box")["state"])
