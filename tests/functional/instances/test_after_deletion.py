@@ -4,13 +4,16 @@
 import concurrent.futures
 import json
 import re
+import shutil
+import unittest
 
 from instances import test_restore
 from model import marks
+from support import saved_directory
 from support.case import user_data
 from support.client import SSH_KEY
-from support.cluster import slow
-from support.sf_program import NOT_FOUND, REFUSED, USAGE
+from support.cluster import Node, cluster, slow
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 
 
 class SnapshotCase(test_restore.MarkedBox):
@@ -201,3 +204,31 @@ class AfterDeletion(SnapshotCase):
         self.assertIn("delete-snapshot", shown)
         self.refused(NOT_FOUND, "delete box before")
         self.client.wait(self.first["uuid"], "deleted")
+
+
+@slow
+class StoredByRelease030(SfCommands, unittest.TestCase):
+    """Its snapshots have no record of the instance's metadata."""
+
+    def test_its_snapshot_is_restored(self):
+        self.node = Node(cluster().bed, "h1", name="saved-1", database="sf_outlived", port=22780,
+                         storage="/srv/outlived", LIBVIRT_URI="test+unix:///default")
+        cluster().nodes.append(self.node)
+        saved = self.node.storage.with_name("outlived-backup")
+        saved_directory.unpack_released(saved)
+        backup, = saved.glob("*.backup")
+        self.assertEqual(0, self.node.tool("restore", f"/srv/{saved.name}/{backup.name}").returncode)
+        shutil.copytree(saved / "blobs", self.node.storage / "blobs")
+        self.node.start()
+        self.addCleanup(self.node.kill)
+        self.client = self.node.client("team", "secret")
+
+        self.sf("instance", "delete", "box")
+        self.warns("metadata", "instance", "restore", "box", "before", "--stopped")
+        box = self.client.wait("box", "created")
+        snapshot, = self.client.call("GET", "/named-snapshots")
+        for position, disk in enumerate(snapshot["disks"]):
+            digest = self.client.call("GET", f"/blobs/{disk['blob_uuid']}")["sha256"]
+            self.node.bed.run("h1", "qemu-img", "compare", "-U", f"/srv/{saved.name}/blobs/{digest}",
+                              f"/srv/outlived/instances/{box['uuid']}/disk{position}.qcow2")
+        self.assertEqual(2, len(snapshot["disks"]))

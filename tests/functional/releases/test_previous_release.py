@@ -48,7 +48,7 @@ class PreviousRelease(SfCommands, ThreeNodes):
 
     def sources(self, node: Node) -> dict[int, list[str]]:
         client = node.client()
-        ports = client.call("GET", "/instances/box/ports") + client.call("GET", "/groups/web")["ports"]
+        ports = client.call("GET", "/instances/box/ports") + client.call("GET", "/groups/web")["published"]
         return {one["port"]: one.get("from") or [] for one in ports}
 
     def expect_sources(self, expected: dict[int, list[str]]) -> None:
