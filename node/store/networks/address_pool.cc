@@ -10,6 +10,8 @@
 namespace sf::store {
 namespace {
 
+constexpr int kAddressAttempts = 10;
+
 /// The first address of `range` that is neither taken nor in `skipped`.
 Result<IpAddress> FirstFree(Session& session, const LockedNetwork& network, AddressRange range,
                             const std::set<IpAddress>& skipped) {
@@ -109,18 +111,23 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
 
 Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
                                 const std::string& wanted, std::string_view owner) {
-  const IpAddress address = TRY(Choose(session, network, wanted));
-  const auto taken =
-      session.Execute("INSERT INTO addresses (network_uuid, address, owner_uuid) VALUES (?, ?, ?)",
-                      network.uuid, address.value, owner);
-  if (!taken && taken.error().code == Code::kConflict) {
+  // The network's lock holds only on one host of a replicated database. While the nodes switch
+  // hosts, a row from the other one can arrive between the choice and the insert.
+  for (int attempt = 0; attempt < kAddressAttempts; ++attempt) {
+    const IpAddress address = TRY(Choose(session, network, wanted));
+    const auto taken = session.Execute(
+        "INSERT INTO addresses (network_uuid, address, owner_uuid) VALUES (?, ?, ?)", network.uuid,
+        address.value, owner);
+    if (taken) return ToString(address);
+    if (taken.error().code != Code::kConflict) return tl::unexpected(taken.error());
+    if (wanted.empty()) continue;
     return WithShortage(Shortage::kAddress,
                         Because(Reason::kAddressInUse,
                                 Fail(Code::kConflict, "the address {} is in use in network {}",
                                      ToString(address), network.name)));
   }
-  if (!taken) return tl::unexpected(taken.error());
-  return ToString(address);
+  return Fail(Code::kUnavailable, "network {} is too busy to assign an address; try again",
+              network.name);
 }
 
 Result<std::string> TakeFloatingAddress(Session& session, std::string_view owner,

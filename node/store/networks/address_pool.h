@@ -34,7 +34,8 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id);
 /// Takes the address `wanted` for `owner`, or the first free one if `wanted` is empty. Never the
 /// network address, the gateway's (the first host address), the broadcast address or one `in_use`.
 /// On a LAN, only an address of its range that no node has.
-/// kInvalid if instances cannot have it, kConflict if it is taken, kNoCapacity if all are taken.
+/// kInvalid if instances cannot have `wanted`, kConflict if it is taken, and kNoCapacity if all
+/// are taken.
 Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
                                 const std::string& wanted, std::string_view owner);
 

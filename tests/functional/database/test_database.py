@@ -4,6 +4,7 @@ crash, and nothing is lost."""
 
 import concurrent.futures
 import contextlib
+import subprocess
 import threading
 import time
 
@@ -12,9 +13,11 @@ from support.case import NodeTest
 from support.cluster import LONG, alone, slow, wait_for
 from support.image_server import Slow
 from support.times import check_time, timed, within
+from support.waiting import Pending
 
 OUTAGE = 60 if LONG else 20  # seconds
 PATIENCE = 5  # maximum time that a write waits for the database
+FLOATING_NETWORK = "f10a7176-0000-4000-8000-000000000000"
 
 
 class DatabaseTest(NodeTest):
@@ -87,6 +90,29 @@ class Outage(DatabaseTest):
         self.bed.sql(self.node.database, "KILL USER sf")  # with KILL ID, one may be gone already
         made = self.client.create("reconnected", self.empty)["uuid"]
         self.client.wait(made, "created")
+
+
+class Replication(NodeTest):
+    def test_an_address_that_another_replica_takes_first_is_chosen_again(self):
+        wanted = {"name": "front", "netblock": "10.0.0.0/24"}
+        first = self.client.call("POST", "/networks", wanted)
+        self.client.call("DELETE", f"/networks/{first['uuid']}")
+        address = first["floating_gateway"]  # It is now the first free one.
+        self.addCleanup(self.bed.sql, self.node.database, "DELETE FROM addresses WHERE owner_uuid = 'replica'")
+        # Like a replicated row, this one arrives without the lock of its network.
+        with subprocess.Popen(self.bed.inside("infra", "mariadb", "--unbuffered", self.node.database), text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as replica:
+            print(f"BEGIN; INSERT INTO addresses VALUES ('{FLOATING_NETWORK}', INET_ATON('{address}'), 'replica');"
+                  " SELECT 'inserted';", file=replica.stdin, flush=True)
+            self.assertIn("inserted", replica.stdout.readline())
+            with Pending(self.client, "POST", "/networks", wanted) as request:
+                wait_for(lambda: self.bed.sql(self.node.database, "SELECT id FROM information_schema.processlist"
+                                                                  " WHERE info LIKE 'INSERT INTO addresses (%'"),
+                         5, "the node has chosen the same address")
+                replica.communicate("COMMIT;")
+                answer = request.response()
+        self.assertEqual(200, answer.status, answer)
+        self.assertNotIn(answer.json["floating_gateway"], ("", address))
 
 
 class Trouble(DatabaseTest):
