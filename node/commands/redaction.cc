@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <sstream>
 
 #include "node/base/text.h"
 
@@ -42,11 +43,11 @@ std::size_t FindLabelledValue(std::string_view line) {
   constexpr std::string_view kNames[] = {"password", "passwd", "pass",          "pwd",
                                          "psk",      "secret", "token",         "key",
                                          "sst_auth", "cookie", "authorization", "user_data"};
-  // MariaDB quotes statements and values when they fail.
-  constexpr std::string_view kPhrases[] = {"bearer ",      "--key ",         "--token ",
-                                           "sql_url=",     "--password ",    "-----begin ",
-                                           "insert into ", "replace into ",  " query:",
-                                           " sql:",        "identified by ", "duplicate entry "};
+  // MariaDB quotes statements and values when they fail, and libcurl an invalid proxy URL.
+  constexpr std::string_view kPhrases[] = {
+      "bearer ",        "--key ",           "--token ",          "sql_url=", "--password ",
+      "-----begin ",    "insert into ",     "replace into ",     " query:",  " sql:",
+      "identified by ", "duplicate entry ", "unsupported proxy "};
   const std::string lower = Lowered(line);
   std::size_t first = kNowhere;
   for (const std::string_view name : kNames) {
@@ -126,13 +127,31 @@ std::string RedactPassword(std::string_view text, std::string_view password) {
 
 }  // namespace
 
-std::string Redacted(std::string_view text, std::string_view password) {
-  std::string result = RedactPassword(text, password);
+std::string Redacted(std::string_view text, const std::vector<std::string>& secrets) {
+  std::string result(text);
+  for (const std::string& secret : secrets) result = RedactPassword(result, secret);
   result = ReplaceRuns(result, IsInLine, [](std::string_view line) {
     return ReplaceRuns(RedactLabelledValue(line), IsInWord, RedactUrl);
   });
   result = ReplaceRuns(result, IsBase64, RedactBase64);
   return ReplaceRuns(result, IsAlphanumeric, RedactHexadecimal);
+}
+
+// A URL parser would not do, because the URLs that get logged are those that it refuses.
+std::vector<std::string> ProxySecretsIn(std::string_view environment) {
+  std::vector<std::string> secrets;
+  std::istringstream variables{std::string(environment)};
+  for (std::string name, url;
+       std::getline(variables, name, '=') && std::getline(variables, url, '\0');) {
+    const std::size_t at = url.rfind('@');
+    if (!Lowered(name).ends_with("_proxy") || at == kNowhere) continue;
+    secrets.push_back(url);
+    std::string login = url.substr(0, at);
+    if (const std::size_t scheme = login.find("://"); scheme != kNowhere)
+      login.erase(0, scheme + 3);
+    secrets.push_back(login.substr(login.find(':') + 1));  // npos + 1 is 0
+  }
+  return secrets;
 }
 
 }  // namespace sf

@@ -17,7 +17,9 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/file.h"
 #include "node/base/option_text.h"
+#include "node/base/text.h"
 #include "node/commands/redaction.h"
 #include "node/process/child_process.h"
 #include "node/process/own_programs.h"
@@ -123,6 +125,19 @@ std::future<std::string> Start(const Part& part, const Words& variables) {
   return output;
 }
 
+/// The daemon's proxy is set in the environment of its service, which this command does not have.
+Words ListKnownSecrets(const Invocation& invocation) {
+  const auto pid = RunChild({"systemctl", "show", "--property=MainPID", "--value", "sf-node"},
+                            {.deadline = 10s, .address_space = RLIM_INFINITY});
+  const auto environment_of = [](std::string_view process) {
+    return ReadWhole(fmt::format("/proc/{}/environ", process)).value_or("");
+  };
+  Words secrets =
+      ProxySecretsIn(environment_of("self") + environment_of(Trimmed(pid.value_or("0"))));
+  secrets.push_back(invocation.config.sql.password);
+  return secrets;
+}
+
 Result<void> Print(std::string_view text) {
   if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0)
     return {};
@@ -143,6 +158,7 @@ Result<void> PrintReport(const Invocation& invocation) {
   outputs.reserve(parts.size());
   for (const Part& part : parts) outputs.push_back(Start(part, ListVariables(invocation)));
 
+  const Words secrets = ListKnownSecrets(invocation);
   std::size_t space = kMaxPartsBytes;
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const bool has_ended =
@@ -150,8 +166,7 @@ Result<void> PrintReport(const Invocation& invocation) {
     const std::string output = has_ended ? outputs[i].get() : "[timed out, and cannot be killed]\n";
     const std::size_t share = space / (parts.size() - i);
     // The first cut only saves time. The second is needed because redaction can add bytes.
-    const std::string text =
-        Abridged(Redacted(Abridged(output, share), invocation.config.sql.password), share);
+    const std::string text = Abridged(Redacted(Abridged(output, share), secrets), share);
     space -= text.size();
     TRY(Print(fmt::format("\n==== {} ====\n{}", parts[i].title, text)));
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/protocols/curl_handle.h"
 
+#include <system_error>
+
 #include "node/base/text.h"
 
 namespace sf {
@@ -59,12 +61,26 @@ void CurlHandle::Trust(const HttpTrust& trust) {
 
 std::string CurlHandle::Explain(CURLcode code, int redirects) const {
   const std::string_view detail = detail_.data();
+  if (const long status = Info(CURLINFO_HTTP_CONNECTCODE); status >= 300)
+    return fmt::format("the proxy responded to CONNECT with status {}", status);
   switch (code) {
     case CURLE_COULDNT_RESOLVE_HOST: return "cannot resolve the host name";
+    case CURLE_COULDNT_RESOLVE_PROXY:
+      return "the proxy's URL is invalid, or its host name cannot be resolved";
+    case CURLE_COULDNT_CONNECT: {
+      const auto error = static_cast<int>(Info(CURLINFO_OS_ERRNO));
+      if (error == 0) return "cannot connect to the server or the proxy";
+      return "cannot connect: " + std::generic_category().message(error);
+    }
+    case CURLE_OPERATION_TIMEDOUT: return "timed out";
+    case CURLE_SSL_CONNECT_ERROR: return "the TLS handshake failed; check scheme and port";
     case CURLE_UNSUPPORTED_PROTOCOL:
       return "the URL or a redirect uses a protocol other than http or https";
     case CURLE_TOO_MANY_REDIRECTS: return fmt::format("more than {} redirects", redirects);
     case CURLE_PEER_FAILED_VERIFICATION:
+      if (Info(CURLINFO_PROXY_SSL_VERIFYRESULT) != 0)
+        return "the proxy's certificate is not trusted here";
+      // This detail is only about the certificate of the server that the caller has named.
       return fmt::format("its certificate is not trusted here: {}", Trimmed(detail));
     case CURLE_SSL_CACERT_BADFILE: return "cannot read the CA certificates";
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
@@ -78,7 +94,13 @@ std::string CurlHandle::Explain(CURLcode code, int redirects) const {
   // libcurl 7.88 asks for the peer's address after the handshake, and reports only its first error.
   if (detail.starts_with("getpeername() failed"))
     return "the server closed the connection before the request was sent";
-  return std::string(Trimmed(detail.empty() ? curl_easy_strerror(code) : detail));
+  return curl_easy_strerror(code);
+}
+
+long CurlHandle::Info(CURLINFO which) const {
+  long value = 0;
+  curl_easy_getinfo(curl, which, &value);
+  return value;
 }
 
 Code CurlHandle::ToCode(CURLcode code) {

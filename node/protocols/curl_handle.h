@@ -39,7 +39,8 @@ class CurlHandle {
   /// over.
   void Begin(const std::string& url, const HttpTrust& trust);
 
-  /// Why an exchange failed. `redirects`: how many it could follow.
+  /// Why an exchange failed. `redirects`: how many it could follow. Tenants may read the result,
+  /// so it avoids libcurl's detailed message, which can quote a proxy's URL with its password.
   std::string Explain(CURLcode code, int redirects = 0) const;
   static Code ToCode(CURLcode code);
 
@@ -47,6 +48,7 @@ class CurlHandle {
 
  private:
   void Trust(const HttpTrust& trust);
+  long Info(CURLINFO which) const;
 
   std::array<char, CURL_ERROR_SIZE> detail_ = {};
 };

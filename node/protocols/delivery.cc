@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <system_error>
 #include <utility>
 
 #include "node/base/terminal_text.h"
@@ -122,9 +121,8 @@ CURLcode Perform(CurlHandle& handle, Reply& reply, const std::stop_token& stop) 
 }
 
 Result<void> OutcomeOf(CURLcode code, const CurlHandle& handle, const Reply& reply) {
-  long status = 0, error = 0;
+  long status = 0;
   curl_easy_getinfo(handle.curl, CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_getinfo(handle.curl, CURLINFO_OS_ERRNO, &error);
   curl_off_t sent_bytes = 0;
   curl_easy_getinfo(handle.curl, CURLINFO_SIZE_UPLOAD_T, &sent_bytes);
   if (code == CURLE_OK && status / 100 == 2) return {};
@@ -133,10 +131,9 @@ Result<void> OutcomeOf(CURLcode code, const CurlHandle& handle, const Reply& rep
   const std::string quote = line.empty() ? "" : ": " + line;
   switch (code) {
     case CURLE_COULDNT_CONNECT:
-      return fail("cannot connect: " + std::generic_category().message(static_cast<int>(error)));
+    case CURLE_SSL_CONNECT_ERROR: return fail(handle.Explain(code));
     case CURLE_PEER_FAILED_VERIFICATION:
       return fail("the server's certificate is untrusted, expired, or for another name");
-    case CURLE_SSL_CONNECT_ERROR: return fail("the TLS handshake failed; check scheme and port");
     case CURLE_USE_SSL_FAILED:
       return fail("the server does not offer STARTTLS, which is required to log in");
     case CURLE_LOGIN_DENIED:

@@ -210,8 +210,8 @@ struct HttpClient::Implementation : CurlHandle {
       curl_off_t connected = 0;
       curl_easy_getinfo(curl, CURLINFO_CONNECT_TIME_T, &connected);
       if (code == CURLE_OPERATION_TIMEDOUT && download && connected > 0) {
-        cause = fmt::format("the transfer stalled: less than {} bytes per second ({})", kStallSpeed,
-                            cause);
+        cause = fmt::format("the transfer stalled below {} bytes per second, or took over {} s",
+                            kStallSpeed, download->timeout.count());
       }
       return Fail(ToCode(code), "{} {}: {}", method, WithoutCredentials(url), cause);
     }

@@ -95,6 +95,15 @@ def test_a_chosen_database_password_is_not_in_it(node: Machine) -> None:
     assert MARK not in "".join(parts.values())
 
 
+def test_the_password_of_the_daemons_proxy_is_not_in_it(node: Machine) -> None:
+    proxy = f"http://bob:my {MARK} word@{node.address}:9"
+    does("the daemon gets a proxy", node, f"""set -e; mkdir -p /etc/systemd/system/sf-node.service.d
+        printf '[Service]\\nEnvironment="http_proxy={proxy}"\\n' >/etc/systemd/system/sf-node.service.d/proxy.conf
+        systemctl daemon-reload; systemctl restart sf-node""")
+    log_as(node, "sf-node", f"careless {proxy}\ncareless my {MARK} word\n")
+    assert MARK not in "".join(report(node).values())
+
+
 def test_a_hung_daemon_with_a_long_journal(node: Machine) -> None:
     log_as(node, "sf-node", f"{'long ' * 1000}\n" * 400 + "the last words\n")
     parts = report(node, "systemctl kill --kill-whom=main -s STOP sf-node && sf-node report")

@@ -192,6 +192,16 @@ class Targets(NodeTest):
                 self.assertIn(cause, message)
                 self.assertIn("IMAGE_ALLOW", message)
 
+    def test_the_password_of_an_invalid_proxy_is_not_shown(self):
+        self.node.stop()
+        self.addCleanup(self.node.start)
+        self.addCleanup(self.node.stop)
+        url = self.offer("image", disk_images.raw(b"behind a proxy"))
+        self.node.start(http_proxy=f"http://bob:planted/word@{url.split('/')[2]}")
+        message = self.failure(url)
+        self.assertNotIn("planted", message + str(self.client.call("GET", "/events")) + self.node.log.read_text())
+        self.assertIn("the proxy's URL is invalid", message)
+
     def test_the_operator_allows_and_denies(self):
         machine = self.bed.settings["BED_MACHINE"]
         self.node.stop()

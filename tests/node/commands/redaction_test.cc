@@ -33,9 +33,20 @@ TEST_CASE("Redacted: removes each form of secret") {
       {"ALTER USER sf IDENTIFIED BY 'abc'", "ALTER USER sf IDENTIFIED BY [redacted]"},
       {"-----BEGIN PRIVATE KEY-----\\x0aabc", "-----BEGIN [redacted]"},
       {"join 0123456789abcdef0123456789abcdef@192.0.2.1:13000", "join [redacted]@192.0.2.1:13000"},
+      {"Unsupported proxy syntax in 'http://bob:a b@host:9'", "Unsupported proxy [redacted]"},
       {"denied for correct horse.", "denied for [redacted]."},
   };
-  for (const auto& [text, expected] : cases) CHECK(Redacted(text, "correct horse") == expected);
+  for (const auto& [text, expected] : cases) CHECK(Redacted(text, {"correct horse"}) == expected);
+}
+
+TEST_CASE("Redacted: removes the logins of an environment's proxies") {
+  using namespace std::string_literals;
+  const auto secrets = ProxySecretsIn(
+      "MAIL=ops@example.org\0http_proxy=http://bob:a b@host:9\0ftp_proxy=open:9\0"
+      "ALL_PROXY=ann:two words/@=@host\0"s);
+  CHECK(Redacted("in http://bob:a b@host:9, and two words/@=", secrets) ==
+        "in [redacted], and [redacted]");
+  CHECK(Redacted("ops@example.org, open:9", secrets) == "ops@example.org, open:9");
 }
 
 TEST_CASE("Redacted: keeps what a diagnosis needs") {
@@ -46,7 +57,7 @@ TEST_CASE("Redacted: keeps what a diagnosis needs") {
       "https://192.0.2.11:13000 is down", "key ring changed keys=2",
       "dpkg-query: no packages found", "MySQL: cannot connect; to fix it: set SQL_URL",
       "qemuMonitorJSONCheckErrorFull: 0.6.0+20270104153952.560.g1a2b3c4~debian12");
-  CHECK(Redacted(text, "sf") == text);
+  CHECK(Redacted(text, {"sf"}) == text);
 }
 
 TEST_CASE("Redacted: removes random keys in hexadecimal and in base64") {

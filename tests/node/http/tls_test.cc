@@ -63,6 +63,16 @@ TEST_CASE("TLS: only a client that knows the authority trusts the server") {
         std::string::npos);
 }
 
+TEST_CASE("TLS: the error for an untrusted proxy does not quote its name") {
+  const TestServer proxy(TlsOptions(), Hello);
+  ::setenv("http_proxy", fmt::format("https://localhost:{}", proxy.server.port()).c_str(), 1);
+  const auto failed = HttpClient().Request({.url = "http://example.com/", .through_proxy = true});
+  ::unsetenv("http_proxy");
+  REQUIRE_FALSE(failed);
+  CHECK(failed.error().message ==
+        "GET http://example.com/: the proxy's certificate is not trusted here");
+}
+
 TEST_CASE("TLS: a server can be identified by its key alone, whatever its certificate says") {
   TlsServer tls;
   REQUIRE(Use(tls, MakeCertificate(Authority(), "DNS:elsewhere.example", -1h)));  // and expired

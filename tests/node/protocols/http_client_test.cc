@@ -185,6 +185,24 @@ TEST_CASE("HttpClient: a body that is shorter than announced is a temporary fail
   CHECK_THAT(half.error().message, Contains("closed the connection"));
 }
 
+TEST_CASE("HttpClient: messages never contain a part of the proxy's URL") {
+  test::BadServer stopped;
+  const std::string address = stopped.Url("").substr(std::string_view("http://").size());
+  stopped.Stop();
+  // In the last one, libcurl takes the user and the password for a host and a port.
+  const char* const login =
+      GENERATE("http://bob:a/secret", "http://bob:a#secret", "http://bob:a secret",
+               "htp://bob:secret", "http://bob:secret", "http://{}/secret");
+  ::setenv("http_proxy", (fmt::format(fmt::runtime(login), address) + "@" + address).c_str(), 1);
+  HttpClient client;
+  const auto failed = client.Download(DownloadOf("http://images.example.com/x"), kWanted, kDropped);
+  ::unsetenv("http_proxy");
+  REQUIRE(!failed);
+  CHECK_THAT(failed.error().message, Contains("proxy") || Contains("Connection refused"));
+  CHECK_THAT(failed.error().message,
+             !Contains("secret") && !Contains("bob") && !Contains("127.0.0.1"));
+}
+
 TEST_CASE("HttpClient: the error for a proxy that refuses to connect has its answer") {
   test::BadServer proxy;
   proxy.Put("images.example.com:443", {.status = 403});
