@@ -67,6 +67,12 @@ Wishes Election::SetDrained(std::set<NodeId> drained, Time now) {
   return Finish(now);
 }
 
+Wishes Election::SetAlone(bool alone, Time now) {
+  Wake(now);
+  alone_ = alone;
+  return Finish(now);
+}
+
 Wishes Election::OnRow(const Tenure& row, Time now) {
   Wake(now);
   const Time asked = asked_.value_or(now);
@@ -140,17 +146,19 @@ bool Election::Learn(const Tenure& tenure, Time now) {
 }
 
 /// While the database is away, nobody can claim the row, but somebody may have done so before. That
-/// node announces it in its advert, which reaches this node through the others.
-void Election::ConfirmByContact(Time now) {
+/// node announces it in its advert, which reaches this node through the others. A node that is
+/// alone has nobody to hear from, and nobody who could have replaced it.
+void Election::ConfirmWithoutRow(Time now) {
   if (!Holds() || confirmed_ || row_state_ != Row::kAway) return;
-  if (contact_began_ == Time::max() || now > last_contact_ + kInTouch) return;
-  confirmed_ = now >= std::max(contact_began_, known_since_) + config_.touch;
+  const bool in_touch = contact_began_ != Time::max() && now <= last_contact_ + kInTouch;
+  confirmed_ =
+      alone_ || (in_touch && now >= std::max(contact_began_, known_since_) + config_.touch);
 }
 
 Wishes Election::Finish(Time now) {
   Learn(directory_.highest(), now);
   if (asked_ && now >= *asked_ + config_.row_patience) row_state_ = Row::kAway;
-  ConfirmByContact(now);
+  ConfirmWithoutRow(now);
   if (!HolderHasFailed() && now >= known_since_ + config_.forget_failure_after) failed_term_ = 0;
   Wishes wishes;
   if (!asked_) wishes.row = NextRequest(now);

@@ -102,6 +102,8 @@ class Election {
   [[nodiscard]] Wishes SetFailed(bool failed, Time now);
   /// A drained holder hands over the row if a node that is not drained could serve.
   [[nodiscard]] Wishes SetDrained(std::set<NodeId> drained, Time now);
+  /// Whether the cluster is known to have no other node.
+  [[nodiscard]] Wishes SetAlone(bool alone, Time now);
   [[nodiscard]] Wishes OnRow(const Tenure& row, Time now);
   /// The database could not be reached, or did not answer in time.
   [[nodiscard]] Wishes OnRowAway(Time now);
@@ -135,7 +137,7 @@ class Election {
   void Doubt(Time now);
   bool Learn(const Tenure& tenure, Time now);
   Wishes Finish(Time now);
-  void ConfirmByContact(Time now);
+  void ConfirmWithoutRow(Time now);
 
   std::optional<RowRequest> NextRequest(Time now);
   Time ReadDue() const;
@@ -164,6 +166,7 @@ class Election {
   std::optional<Time> capable_since_;  // since when capable_ has its value; none before a report
   std::uint64_t failed_term_ = 0;
   bool leaving_ = false;
+  bool alone_ = false;
   std::set<NodeId> drained_;
 
   // Whether this node can still rely on what it knows of its own tenure: see Doubt().

@@ -43,6 +43,7 @@ void RoleKeeper::Tick() {
     if (node.drained) drained.insert(node.name);
   }
   Carry(election_.SetDrained(std::move(drained), Now()));
+  Carry(election_.SetAlone(rows->nodes.size() == 1 && rows->nodes.front().name == self_, Now()));
 }
 
 void RoleKeeper::Keep(std::chrono::seconds time, const std::function<void(bool)>& done) {

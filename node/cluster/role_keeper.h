@@ -33,7 +33,7 @@ class RoleKeeper {
   void Wake() { Carry(election_.Tick(Now())); }
   void SetCapable(bool capable) { Carry(election_.SetCapable(capable, Now())); }
   void SetFailed(bool failed) { Carry(election_.SetFailed(failed, Now())); }
-  /// Call every second. Tells the election which nodes are drained.
+  /// Call every second. Tells the election which nodes are drained, and whether this one is alone.
   void Tick();
   void NoteContact() { election_.NoteContact(Now()); }
   /// Records in the database that no other node may take the role within `time` from now. Calls

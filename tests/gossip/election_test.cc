@@ -282,6 +282,18 @@ TEST_CASE("Election: without the row, a holder that overslept needs 2 s of conta
   CHECK(away.election->Serving());
 }
 
+TEST_CASE("Election: without the row, a holder that restarted serves if it is alone") {
+  Bench bench(0);
+  const Members members;
+  const Directory directory;
+  const NodeId holder = bench.names[GENERATE(0U, 1U)];
+  Election restarted(ElectionConfig{}, bench.self, members, directory, {1, holder}, bench.now);
+  (void)restarted.SetAlone(true, bench.now);
+  CHECK_FALSE(restarted.Serving());  // The row may still answer.
+  (void)restarted.OnRowAway(bench.now);
+  CHECK(restarted.Serving() == (holder == bench.self));
+}
+
 TEST_CASE("Election: a tenure stored on disk must be confirmed before the node serves") {
   Bench bench(0);
   Directory directory;
