@@ -32,6 +32,7 @@
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
 #include "node/protocols/local_api.h"
+#include "node/store/cache/urgent_change.h"
 
 namespace sf {
 namespace {
@@ -286,6 +287,8 @@ void Daemon::WakeJobs() {
   jobs_.OnRowsChanged();
   networks_.meshes.FollowRows();
   if (core_.cluster->role().Serving()) networks_.services.FollowRows();
+  const auto before = std::exchange(seen_rows_, core_.rows.Last());
+  if (store::IsUrgentChange(*before, *seen_rows_, core_.self)) saving_job_->Begin();
 }
 
 void Daemon::TellServices() {

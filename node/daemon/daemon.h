@@ -90,6 +90,9 @@ class Daemon {
   LastError secrets_error_;
   /// A heartbeat wakes it, having found that the database is that of this cluster.
   PeriodicJob* files_job_ = nullptr;
+  PeriodicJob* saving_job_ = nullptr;  ///< It saves the cached rows.
+  /// WakeJobs() has seen these rows last. Only the loop uses them.
+  store::CurrentPicture::Rows seen_rows_ = std::make_shared<const store::Picture>();
   Published<std::string> rotation_;  ///< See store::SharedSecrets.
   std::atomic<bool> accepts_old_secrets_ = false;
   /// Only the job that writes heartbeats uses it.

@@ -109,8 +109,8 @@ void Daemon::AddDatabaseJobs() {
   api::KeyUses& key_uses = front_.api.context.auth.uses();
   jobs_.Every(10s, {.name = "use of keys", .when = [&key_uses] { return key_uses.HasUnsaved(); }},
               [this, &key_uses] { return key_uses.Save(core_.store->grants); });
-  jobs_.Every(10s, {.name = "saving the rows"},
-              [this] { return saved_rows_.Save(*core_.rows.Last()); });
+  saving_job_ = &jobs_.Every(10s, {.name = "saving the rows"},
+                             [this] { return saved_rows_.Save(*core_.rows.Last()); });
   jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = &health::kBackupMissing},
               [this] { return BackUpDaily(); });
 }

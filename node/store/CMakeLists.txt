@@ -17,6 +17,7 @@ sf_library(sf_store
   cache/picture_file.cc
   cache/picture_reader.cc
   cache/picture_text.cc
+  cache/urgent_change.cc
   database_move.cc
   dump.cc
   event_store.cc

@@ -158,6 +158,7 @@ Answer ChangePower(Context& api, const Call& call) {
         instance.spec.name));
   }
   auto done = api.local.ChangePower(instance, power);
+  if (power.wanted == 0) api.control.wake(instance.node);  // It then saves its cached rows.
   if (!done && power.wanted == 1)
     done.error() = control::AdviseOnRefusedStart(api.control, instance, done.error());
   return Respond(call, std::move(done));

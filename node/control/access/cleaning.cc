@@ -102,6 +102,7 @@ Result<void> DeleteNamespace(Context& context, const Caller& caller, const Names
   TRY(CheckMayDeleteNamespace(context, caller, name));
   auto done = context.store.namespaces.Delete(name);
   if (!done && done.error().code == Code::kConflict) done.error().code = Code::kInvalid;
+  if (done) WakeAll(context);
   return done;
 }
 

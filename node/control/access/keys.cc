@@ -104,6 +104,7 @@ Result<NamespaceKey> PutKey(Context& context, const Request& request, const Name
                             const NamedKeyRequest& wanted) {
   NamespaceKey key = TRY(AdmitKey(request, space, wanted));
   TRY(context.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
+  if (std::ranges::count(space.key_names, key.name) > 0) WakeAll(context);
   return key;
 }
 
@@ -125,6 +126,7 @@ Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namesp
         KeyGrants grants =
             TRY(within.store.grants.FindGrantsOf(space.name, name, caller.Managed()));
         TRY(within.store.namespaces.DeleteKey(space.name, name));
+        WakeAll(within);
         return grants;
       });
 }

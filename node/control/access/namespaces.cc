@@ -242,7 +242,9 @@ Result<void> EndTrust(Context& context, const Caller& caller, const Namespace& s
   if (other == space.parent)
     return Fail(Code::kForbidden, "{} is the parent of {}, and always manages it", other,
                 space.name);
-  return context.store.namespaces.EndTrust(space.name, other);
+  TRY(context.store.namespaces.EndTrust(space.name, other));
+  WakeAll(context);
+  return {};
 }
 
 }  // namespace sf::control
