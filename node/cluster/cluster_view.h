@@ -37,10 +37,6 @@ struct ClusterView {
   const MemberView* Find(const NodeId& name) const;
 };
 
-/// Seconds without a heartbeat in the database after which a node no longer counts as alive there:
-/// three heartbeats are missed.
-constexpr double kMaxNodeSilence = 30;
-
 /// Returns the newest view. Thread: any.
 using ReadCluster = std::function<std::shared_ptr<const ClusterView>()>;
 

@@ -37,6 +37,10 @@ Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb);
 /// The capacity that a stopped instance has given back, and needs for its next start.
 Capacity ReleasedBy(const Instance& instance, std::int64_t overhead_mb);
 
+/// Seconds without a heartbeat in the database after which a node no longer counts as alive there:
+/// three heartbeats are missed.
+constexpr double kMaxNodeSilence = 30;
+
 struct NodeRecord {
   NodeId name;
   std::string ip;

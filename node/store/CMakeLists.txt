@@ -13,6 +13,7 @@ sf_library(sf_store
   access/namespace_limits.cc
   access/namespace_store.cc
   cache/current_picture.cc
+  cache/node_use.cc
   cache/picture.cc
   cache/picture_file.cc
   cache/picture_reader.cc

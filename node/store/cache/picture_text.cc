@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "node/base/text.h"
+#include "node/store/cache/node_use.h"
 #include "node/store/records.h"
 
 namespace sf::store {
@@ -123,6 +124,7 @@ Result<Picture> ParseLines(std::string_view text) {
   }
   if (!text.empty()) return Fail(Code::kCorrupt, "the hash of a change does not fit");
   TRY(ParseSections(sections, picture));
+  CountUse(picture);
   return picture;
 }
 
@@ -158,6 +160,17 @@ json SectionsOf(const Picture& picture) {
   return sections;
 }
 
+/// Heartbeats and use change all the time, and would make the nodes most of each appended change.
+/// A saved heartbeat only has to tell whether its node was silent, and ParseLines() counts the use.
+json LastingFactsOf(std::vector<NodeRecord> nodes) {
+  for (NodeRecord& node : nodes) {
+    node.used = {};
+    node.last_seen = 0;
+    node.silent_for = node.silent_for > kMaxNodeSilence ? 1 : 0;
+  }
+  return Encoded(nodes);
+}
+
 template <class Map>
 void AddChangedRecords(const Map& before, const Map& after, const std::string& kind, json& text) {
   text[kind] = json::array();
@@ -189,6 +202,7 @@ std::string ChangesToText(const Picture& before, const Picture& after) {
   for (const auto& [name, section] : old.items()) {
     if (sections.at(name) == section) sections.erase(name);
   }
+  if (LastingFactsOf(before.nodes) == LastingFactsOf(after.nodes)) sections.erase("nodes");
   return ToCheckedLine(WithChangedRecords(std::move(sections), before, after), ' ');
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/model/instance.h"
 #include "node/types/instance.h"
 
 namespace sf::store {

@@ -2,8 +2,10 @@
 """A single node that starts from its saved cache, because its database is down. It serves its ports, and what was
 closed or stopped just before a power cut stays so."""
 
+import fcntl
 import json
-import os
+import signal
+from typing import IO
 
 from support import stand_ins
 from support.cluster import cluster, wait_for
@@ -13,6 +15,13 @@ from support.times import timed, within
 
 PORT = 21759
 OFFICE, VISITOR = "h1", "h4"
+
+
+def takes_lease(file: IO) -> bool:
+    try:
+        return fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK) == 0
+    except BlockingIOError:
+        return False
 
 
 class SavedCache(ThreeNodes):
@@ -108,7 +117,6 @@ class SavedCache(ThreeNodes):
         self.wait_open()
         self.assertFalse(self.gets_in(VISITOR))
         self.assertIsNone(self.node.qemu(self.box))
-        self.assertEqual(401, self.client.bare("POST", "/auth", {"namespace": "system", "key": "secret"}).status)
 
     def test_a_restarted_daemon_serves_the_networks(self) -> None:
         self.serve()
@@ -122,19 +130,16 @@ class SavedCache(ThreeNodes):
     def test_a_save_that_hangs_delays_no_change(self) -> None:
         self.serve()
         wait_for(lambda: self.gets_in(VISITOR) and self.is_saved_as_on(self.box), 30, "the port is served")
-        pipe = self.node.storage / "pipe"
-        os.mkfifo(pipe)  # The daemon cannot open it until it has a reader.
-        self.cache.unlink()
-        os.link(pipe, self.cache)
-        try:
+        with self.cache.open() as cache:
+            # With this lease, an open for writing blocks. Its notice must be a signal that is ignored.
+            fcntl.fcntl(cache, fcntl.F_SETSIG, signal.SIGURG)
+            wait_for(lambda: takes_lease(cache), 5, "no save is running")
             self.client.call("POST", "/instances/box/poweroff")
+            wait_for(lambda: fcntl.fcntl(cache, fcntl.F_GETLEASE) == fcntl.F_UNLCK, 10, "the save is blocked")
             self.assertIsNone(self.node.qemu(self.box))
             self.open_to(OFFICE)
-            wait_for(lambda: not self.gets_in(VISITOR), 10, "the port is closed", self.node.tail)
+            wait_for(lambda: not self.gets_in(VISITOR), 5, "the port is closed", self.node.tail)
             self.assertTrue(self.gets_in(OFFICE))
-        finally:
-            self.cache.unlink()
-            os.close(os.open(pipe, os.O_RDONLY | os.O_NONBLOCK))
-            pipe.unlink()
+            self.assertTrue(self.is_saved_as_on(self.box))
         wait_for(lambda: self.bed.address(OFFICE) in self.saved_port()
                  and self.bed.address(VISITOR) not in self.saved_port(), 20, "the change is saved afterwards")

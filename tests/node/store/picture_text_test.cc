@@ -4,6 +4,7 @@
 #include <random>
 
 #include "node/base/file.h"
+#include "node/store/cache/node_use.h"
 #include "node/store/cache/picture_file.h"
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
@@ -62,6 +63,7 @@ Picture Everything() {
   node.ip = "192.0.2.1";
   node.limit = {1, 2, 3};
   picture.nodes = {node};
+  CountUse(picture);
   return picture;
 }
 
@@ -124,6 +126,7 @@ Picture ChangedAtRandom(const Picture& before, std::minstd_rand& random) {
   picture.instances.erase(InstanceId(fmt::format("i{}", random() % 40)));
   if (random() % 5 == 0)
     picture.keys[NamespaceId("web")] = {{"k", "hash", std::to_string(random())}};
+  CountUse(picture);
   return picture;
 }
 
@@ -136,6 +139,32 @@ TEST_CASE("Picture: a cut last change is ignored, but damage before it is refuse
   for (std::size_t size = 0; size < change.size(); ++size)
     REQUIRE(ParsePicture(whole + change.substr(0, size))->networks.size() == 1);
   CHECK(ParsePicture(whole + "x" + change.substr(1) + change).error().code == Code::kCorrupt);
+}
+
+TEST_CASE("Picture: heartbeats and use alone do not append the nodes") {
+  const Picture first = Everything();
+  Picture second = first;
+  Instance added = *first.instances.begin()->second;
+  added.uuid = InstanceId("i2");
+  added.state = InstanceState::kCreated;
+  added.spec.cpus = 3;
+  second.instances[added.uuid] = std::make_shared<const Kept<Instance>>(added);
+  CountUse(second);
+  second.nodes[0].last_seen += 10;
+  second.nodes[0].silent_for += 1;
+  const auto read_back = [&] {
+    return ParsePicture(ToText(first) + ChangesToText(first, second)).value().nodes.at(0);
+  };
+  CHECK(ChangesToText(first, second).find("\"nodes\"") == std::string::npos);
+  CHECK(read_back().used.cpus == first.nodes[0].used.cpus + 3);
+  SECTION("but silence does") {
+    second.nodes[0].silent_for = kMaxNodeSilence + 1;
+    CHECK(read_back().silent_for > kMaxNodeSilence);
+  }
+  SECTION("and so does any other field") {
+    second.nodes[0].zone = "cellar";
+    CHECK(read_back().zone == "cellar");
+  }
 }
 
 TEST_CASE("PictureFile: always has the last picture, and stays small") {
