@@ -59,20 +59,11 @@ Result<void> ApplyWebhookFlags(const NotifyFlags& flags, notify::Webhook& webhoo
     if (OriginOf(url) != OriginOf(webhook.url)) webhook = {};
     webhook.url = url;
   }
-  if (!flags.format) return {};
-  webhook.format = TRY(notify::ParseFormat(Lowered(*flags.format)));
-  if (webhook.url.empty()) return Fail(Code::kInvalid, "--format needs --webhook URL");
+  std::optional<notify::Webhook::Format> typed;
+  if (flags.format) typed = TRY(notify::ParseFormat(Lowered(*flags.format)));
+  if (typed && webhook.url.empty()) return Fail(Code::kInvalid, "--format needs --webhook URL");
+  webhook.format = TRY(notify::ChooseFormat(webhook, typed));
   return {};
-}
-
-/// Teams accepts any body, so no delivery would show this mistake.
-void WarnOfWrongFormat(const notify::Webhook& webhook) {
-  const auto needed = notify::FormatNeededBy(webhook.url);
-  if (!needed || *needed == webhook.format) return;
-  fmt::print(stderr,
-             "Warning: this webhook will not show messages in the format {}. Run: sudo sf-node "
-             "notify --format {}\n",
-             NameOf(webhook.format), NameOf(*needed));
 }
 
 /// An address becomes part of mail headers and SMTP commands.
@@ -159,7 +150,6 @@ Result<void> ChangeTargets(const Invocation& invocation) {
   if (setting.size() > kMaxSettingBytes)
     return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in total",
                 kMaxSettingBytes);
-  WarnOfWrongFormat(targets.webhook);
   if (const auto tested = flags.test ? TestChannels(invocation.config, targets) : Result<void>();
       !tested)
     return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);
@@ -187,7 +177,6 @@ Result<void> Notify(const Invocation& invocation) {
       flags.heartbeat || !flags.mail.empty())
     return ChangeTargets(invocation);
   const Targets targets = TRY(ReadTargets(invocation.config));
-  WarnOfWrongFormat(targets.webhook);
   if (flags.test) return TestChannels(invocation.config, targets);
   PrintChannels(invocation.config, targets);
   return {};

@@ -61,7 +61,8 @@ std::string FieldOf(Webhook::Format format) {
 
 Webhook DecodeWebhook(const nlohmann::json& fields) {
   const auto format = ParseFormat(TextAt(fields, "format")).value_or(Webhook::Format::kSlack);
-  return {fields.value(FieldOf(format), ""), format};
+  const std::string url = fields.value(FieldOf(format), "");
+  return {url, FormatNeededBy(url).value_or(format)};
 }
 
 }  // namespace

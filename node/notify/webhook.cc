@@ -35,7 +35,9 @@ std::string TeamsBody(const std::string& text) {
                       {"inlines", json::array({run})}});
   }
   const json card = {{"type", "AdaptiveCard"}, {"version", "1.2"}, {"body", blocks}};
+  // The schema of Teams requires contentUrl.
   const json attachment = {{"contentType", "application/vnd.microsoft.card.adaptive"},
+                           {"contentUrl", nullptr},
                            {"content", card}};
   return JsonText({{"type", "message"}, {"attachments", json::array({attachment})}});
 }
@@ -95,9 +97,21 @@ std::optional<Format> FormatNeededBy(const std::string& url) {
   };
   // Discord also has URLs that take the format of Slack.
   const bool is_for_slack = url.substr(0, url.find('?')).ends_with("/slack");
-  if ((is_in("discord.com") || is_in("discordapp.com")) && !is_for_slack) return Format::kDiscord;
+  if (is_in("discord.com") || is_in("discordapp.com"))
+    return is_for_slack ? Format::kSlack : Format::kDiscord;
+  if (is_in("hooks.slack.com")) return Format::kSlack;
+  if (is_in("ntfy.sh")) return Format::kText;
   if (is_in("logic.azure.com") || is_in("api.powerplatform.com")) return Format::kTeams;
   return std::nullopt;
+}
+
+Result<Format> ChooseFormat(const Webhook& webhook, std::optional<Format> typed) {
+  const auto needed = FormatNeededBy(webhook.url);
+  if (needed && typed && needed != typed) {
+    return Fail(Code::kInvalid, "this webhook shows only the format {}: leave out --format {}",
+                NameOf(*needed), NameOf(*typed));
+  }
+  return needed.value_or(typed.value_or(webhook.format));
 }
 
 Result<void> PostMessage(const Webhook& webhook, const Message& message, const Sender& sender,

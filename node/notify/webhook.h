@@ -22,8 +22,12 @@ struct Webhook {
 std::string_view NameOf(Webhook::Format format);
 Result<Webhook::Format> ParseFormat(std::string_view name);
 
-/// Returns the format that `url` needs, if it clearly belongs to Discord or Teams.
+/// Returns the format that `url` needs, if it names its service.
 std::optional<Webhook::Format> FormatNeededBy(const std::string& url);
+
+/// Returns the format that the URL needs, else the `typed` one, else the present one. Fails if the
+/// first two differ, because Teams confirms any body, so no delivery would show the mistake.
+Result<Webhook::Format> ChooseFormat(const Webhook& webhook, std::optional<Webhook::Format> typed);
 
 /// If the server refuses the body, it gets a short form of the message. Thread: worker (blocks).
 Result<void> PostMessage(const Webhook& webhook, const Message& message, const Sender& sender,

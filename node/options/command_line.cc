@@ -206,7 +206,8 @@ void AddNotifyCommand(CLI::App& app, CommandLine& line) {
   };
   auto* const webhook = add("--webhook", "URL", line.notify.webhook, "post messages to this URL");
   auto* const format = add("--format", "FORMAT", line.notify.format,
-                           "the webhook's format: slack (default; also for Mattermost), discord, "
+                           "the webhook's format, unless its URL names the service: slack "
+                           "(default; also for Mattermost), discord, "
                            "teams, gotify, or text (for ntfy)");
   auto* const mail =
       notify->add_option("--mail", line.notify.mail, "mail messages to these addresses")

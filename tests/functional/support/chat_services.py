@@ -59,7 +59,9 @@ class ChatServices(http.server.ThreadingHTTPServer):
         return self.show("(may mention) " * may_mention + fields["content"], 204)
 
     def teams(self, fields: dict, body: str) -> Response:
-        """A workflow accepts any body, and posts only an adaptive card of at most 28 KB."""
+        """A workflow checks attachments against its schema, and posts only an adaptive card of at most 28 KB."""
+        if any(one.get("contentUrl", "missing") is not None for one in fields.get("attachments", [])):
+            return 400, '{"error": {"code": "TriggerInputSchemaMismatch"}}'
         cards = [one["content"] for one in fields.get("attachments", [])
                  if one["contentType"] == "application/vnd.microsoft.card.adaptive"]
         if fields.get("type") == "message" and cards and len(body.encode("utf-16")) <= 28_000:

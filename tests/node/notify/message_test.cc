@@ -41,15 +41,29 @@ TEST_CASE("TextOf: a long message loses its remedies, its causes, and then its l
   CHECK_THAT(text_within(140), Contains("- NodeSilent: `n1: ...`\n- and more\n"));
 }
 
-TEST_CASE("FormatNeededBy: knows the URLs of Discord and of Teams workflows") {
+TEST_CASE("FormatNeededBy: knows the URLs that name their service") {
   using enum Webhook::Format;
   CHECK(FormatNeededBy("https://discord.com/api/webhooks/1/x") == kDiscord);
   CHECK(FormatNeededBy("https://ptb.DiscordApp.com/api/webhooks/1/x?wait=true") == kDiscord);
   CHECK(FormatNeededBy("https://prod-1.westus.logic.azure.com:443/workflows/x") == kTeams);
   CHECK(FormatNeededBy("https://x.environment.api.powerplatform.com/powerautomate/x") == kTeams);
-  for (const char* const url : {"https://discord.com/api/webhooks/1/x/slack?wait=true",
-                                "https://nodiscord.com/x", "https://a.example/discord.com", ""})
+  CHECK(FormatNeededBy("https://discord.com/api/webhooks/1/x/slack?wait=true") == kSlack);
+  CHECK(FormatNeededBy("https://hooks.slack.com/services/x") == kSlack);
+  CHECK(FormatNeededBy("https://ntfy.sh/x") == kText);
+  for (const char* const url : {"https://nodiscord.com/x", "https://a.example/discord.com", ""})
     CHECK_FALSE(FormatNeededBy(url));
+}
+
+TEST_CASE("ChooseFormat: a URL that names its service sets the format, also if it is stored") {
+  using enum Webhook::Format;
+  const Webhook teams{.url = "https://x.logic.azure.com/x"};
+  CHECK(ChooseFormat(teams, std::nullopt).value() == kTeams);
+  CHECK(ChooseFormat(teams, kTeams).value() == kTeams);
+  CHECK_THAT(ChooseFormat(teams, kSlack).error().message, Contains("only the format teams"));
+  CHECK(DecodeTargets(EncodeTargets({.webhook = teams})).webhook.format == kTeams);
+  const Webhook own{.url = "https://a.example/x", .format = kGotify};
+  CHECK(ChooseFormat(own, std::nullopt).value() == kGotify);
+  CHECK(ChooseFormat(own, kText).value() == kText);
 }
 
 TEST_CASE("DecodeTargets: reads the setting of 57e6b11d, and ignores a format that it lacks") {
