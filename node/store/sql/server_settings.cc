@@ -32,10 +32,18 @@ void Add(std::string& text, const std::string& more) { text += (text.empty() ? "
 
 }  // namespace
 
+std::string AdviseOnFlush(const std::string& version, const std::string& flush) {
+  // MySQL lowers 3 to 2, which flushes only once a second.
+  const std::string safe = version.find("MariaDB") == std::string::npos ? "1" : "3";
+  if (flush == safe) return "";
+  return fmt::format(
+      "set innodb_flush_log_at_trx_commit={}, or a power cut can lose acknowledged changes", safe);
+}
+
 SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& options) {
   const auto rows = database.Query(
       "SHOW VARIABLES WHERE variable_name IN ('max_connections', 'max_user_connections',"
-      " 'max_prepared_stmt_count', 'max_connect_errors', 'wsrep_on',"
+      " 'max_prepared_stmt_count', 'max_connect_errors', 'wsrep_on', 'version',"
       " 'innodb_flush_log_at_trx_commit')");
   if (!rows) return {"unknown", rows.error().message};
   std::map<std::string, std::string> found;
@@ -64,10 +72,8 @@ SettingsReport CheckServerSettings(Database& database, const DatabaseOptions& op
   if (found["wsrep_on"] == "ON" && !is_own) {
     const std::string& flush = found["innodb_flush_log_at_trx_commit"];
     Add(report.text, "innodb_flush_log_at_trx_commit=" + flush);
-    if (flush != "3") {
-      Add(report.advice,
-          "set innodb_flush_log_at_trx_commit=3, or a power cut can lose acknowledged changes");
-    }
+    if (const std::string advice = AdviseOnFlush(found["version"], flush); !advice.empty())
+      Add(report.advice, advice);
   }
   if (hosts > 1) {
     const std::string& galera = found["wsrep_on"];
