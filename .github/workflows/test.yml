@@ -18,7 +18,7 @@ jobs:
     env:
       SF_WERROR: "ON"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The linter reads the history.
       - run: tests/run --no-skips --only ${{ matrix.stages }}

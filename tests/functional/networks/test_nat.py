@@ -84,8 +84,7 @@ class Nat(ThreeNodes):
         holder = self.wait_served(served, 30)
         others = [node for node in self.nodes if node is not holder]
         client = others[0].client()
-        # Not with wget: it looks up the port of "http", and the guest has no file for that.
-        loop = (f"while :; do printf 'GET /nat.txt HTTP/1.0\\r\\n\\r\\n' | nc -w 3 {infra} 80 |"
+        loop = (f"while :; do timeout 3 wget -qO- http://{infra}:80/nat.txt |"
                 " grep -q outside && echo GUEST GOT OUT;"
                 " [ -e /sys/class/net/eth1 ] && echo GUEST HAS ANOTHER; sleep 1; done")
         made = client.call("POST", "/instances", {

@@ -11,6 +11,7 @@ import tempfile
 from support import disk_images, manual
 from support.case import guest
 from support.cluster import ROOT, SF, SYSTEM_KEY, Node, cluster, slow, wait_for
+from support.image_server import Held
 from support.three_nodes import ThreeNodes
 
 
@@ -136,6 +137,13 @@ class Smoke(ThreeNodes):
         run = Run(self.start(self.blank, patience=45))
         self.assert_fails(run, {f"boot {self.serving.name}": "did not finish booting.*-> check that the image"})
         self.assertEqual("the boot check failed", run.checks("skipped")[f"agent {self.serving.name}"])
+
+    @slow
+    def test_a_slow_download_names_the_patience(self) -> None:
+        self.drain(self.second, self.third)
+        with Held(guest("tiny")) as image:
+            run = Run(self.start(cluster().images.offer("/smoke-held.qcow2", image), patience=10))
+        self.assert_fails(run, {f"boot {self.serving.name}": "timed out.*-> if .* slow to fetch.*raise PATIENCE"})
 
     def test_full_and_drained_nodes_are_skipped_and_that_is_no_pass(self) -> None:
         def memory() -> int:
