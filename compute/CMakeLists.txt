@@ -2,6 +2,7 @@
 sf_library(sf_compute
   agent_channel.cc
   agent_packets.cc
+  apparmor.cc
   bounded_calls.cc
   capacity.cc
   console.cc
@@ -29,6 +30,7 @@ sf_library(sf_compute
   xml_document.cc
   domain_logs.cc
   btrfs.cc
+  zfs.cc
   self_test.cc
   system_disks.cc)
 target_link_libraries(sf_compute

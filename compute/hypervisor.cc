@@ -12,11 +12,13 @@
 #include <utility>
 #include <vector>
 
+#include "compute/apparmor.h"
 #include "compute/cpu_shares.h"
 #include "compute/domain_spec.h"
 #include "compute/domain_xml.h"
 #include "compute/libvirt_link.h"
 #include "compute/native_io.h"
+#include "compute/zfs.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 
@@ -146,7 +148,8 @@ Result<void> Attach(virDomainPtr domain, const std::string& mac, const std::stri
   if (!description) return LibvirtFailure("a domain could not be read");
   if (std::string_view(description.get()).find(mac) != std::string_view::npos) return {};
   const unsigned where = running ? VIR_DOMAIN_AFFECT_LIVE : VIR_DOMAIN_AFFECT_CONFIG;
-  if (virDomainAttachDeviceFlags(domain, text.c_str(), where) < 0) {
+  const std::string nic = running ? WithPermittedDriver(text, description.get()) : text;
+  if (virDomainAttachDeviceFlags(domain, nic.c_str(), where) < 0) {
     return LibvirtFailure("the NIC {} could not be plugged in", mac);
   }
   return {};
@@ -211,7 +214,7 @@ Result<DomainState> Hypervisor::State(const InstanceId& id) {
 Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xml) {
   // Call() keeps the link alive.
   const auto start = [link = link_.get(), id, xml](virConnectPtr connection) -> Result<StartTimes> {
-    std::string text = WithDisplay(xml);
+    std::string text = WithoutDirectIoOnZfs(WithDisplay(xml));
     if (const auto present = link->Find(connection, id)) {
       if (!IsOff(TRY(StateOf(present->get())))) return StartTimes{};
       const TextHandle before(virDomainGetXMLDesc(present->get(), VIR_DOMAIN_XML_INACTIVE));
@@ -244,7 +247,8 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
 
 Result<void> Hypervisor::Define(const InstanceId& id, const std::string& xml) {
   auto defined = link_->CallToStart(id, [id, xml](virConnectPtr connection) -> Result<void> {
-    const DomainHandle domain(virDomainDefineXML(connection, WithDisplay(xml).c_str()));
+    const DomainHandle domain(
+        virDomainDefineXML(connection, WithoutDirectIoOnZfs(WithDisplay(xml)).c_str()));
     if (!domain) return LibvirtFailure("instance {} could not be defined", id);
     return {};
   });

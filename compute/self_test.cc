@@ -9,6 +9,7 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
+#include "compute/apparmor.h"
 #include "compute/domain_logs.h"
 #include "compute/libvirt_link.h"
 #include "compute/platform.h"
@@ -65,16 +66,19 @@ Result<void> SelfTest::Run(VirtType virt_type) {
     return Fail(Code::kUnavailable, "the self-test cannot start a domain: virtlogd is hung");
   // The daemon and `sf-node check` may test at the same time.
   const std::string name = link_->prefix() + RandomHex(4);
+  const std::string uuid = MakeUuid();
   const nlohmann::json values = {{"name", name},
+                                 {"uuid", uuid},
                                  {"virt_type", virt_type == VirtType::kKvm ? "kvm" : "qemu"},
                                  {"kvm", virt_type == VirtType::kKvm},
                                  {"kernel_architecture", KernelName(architecture_)},
                                  {"video_model", PlatformOf(architecture_).usual_video},
                                  {"machine", ToString(PlatformOf(architecture_).usual_machine)}};
   const std::string xml = WithDisplay(TRY(templates_.Render("self_test.xml", values)));
-  return link_->Call("self-test", [name, xml](virConnectPtr connection) {
+  return link_->Call("self-test", [name, uuid, xml](virConnectPtr connection) {
     Result<void> result = TryDomain(connection, xml);
     RemoveLogsByName(name);
+    RemoveAppArmorProfile(uuid);
     return result;
   });
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "images/qcow2.h"
 
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+
 #include <algorithm>
 #include <string>
 
@@ -106,6 +109,16 @@ std::uint64_t LastSector(std::uint64_t entry, std::uint32_t cluster_bits) {
   const std::uint64_t offset = entry & ((std::uint64_t{1} << shift) - 1);
   const std::uint64_t more = entry >> shift & ((std::uint64_t{1} << (cluster_bits - 8)) - 1);
   return offset / 512 * 512 + more * 512;
+}
+
+/// Lets XFS allocate the empty `file` in pieces of 1 MiB, as QEMU does for the files that it
+/// creates. Otherwise a guest's writes fragment it. Other file systems refuse the hint.
+void HintAtExtentSize(const File& file) {
+  fsxattr attributes = {};
+  if (::ioctl(file.descriptor(), FS_IOC_FSGETXATTR, &attributes) != 0) return;
+  attributes.fsx_xflags |= FS_XFLAG_EXTSIZE;
+  attributes.fsx_extsize = 1 << 20;
+  (void)::ioctl(file.descriptor(), FS_IOC_FSSETXATTR, &attributes);
 }
 
 }  // namespace
@@ -270,6 +283,7 @@ Result<void> WriteOverlay(const std::filesystem::path& path, std::uint64_t virtu
   for (std::uint64_t i = 0; i < clusters; ++i) Put(refcounts, 2 * i, 2, 1);
 
   const auto fill = [&](File& file) -> Result<void> {
+    HintAtExtentSize(file);
     TRY(file.WriteAt(0, header));
     TRY(file.WriteAt(kCluster, refcount_table));
     TRY(file.WriteAt(2 * kCluster, refcounts));

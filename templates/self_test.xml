@@ -3,6 +3,7 @@
      It has the devices of a default instance in domain.xml, because each may need a module or a firmware file. -->
 <domain type='{{virt_type}}'>
   <name>{{name}}</name>
+  <uuid>{{uuid}}</uuid>
   <memory unit='MiB'>16</memory>
   <os>
     <type arch='{{kernel_architecture}}' machine='{{machine}}'>hvm</type>

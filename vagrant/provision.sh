@@ -127,7 +127,7 @@ LIST
         # The tests of the page are skipped without it. Ubuntu has only a snap.
         if_exists chromium
         printf '%s\n' python3-hypothesis python3-pytest-xdist python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
-        printf '%s\n' python3-aiosmtpd libfaketime bindfs rust-coreutils
+        printf '%s\n' python3-aiosmtpd libfaketime bindfs rust-coreutils xfsprogs
       ;;
       # The machine's own server, which no node needs. The tests use its service, and its scripts for Galera.
       mariadb) printf '%s\n' mariadb-server mariadb-client ;;

@@ -23,6 +23,7 @@
 #include "compute/self_test.h"
 #include "compute/system_disks.h"
 #include "compute/tpm.h"
+#include "compute/zfs.h"
 #include "images/image_ref.h"
 #include "net/docker.h"
 #include "net/guest_nics.h"
@@ -189,7 +190,7 @@ Finding CheckDisk(const Config& config) {
   if (!space) {
     return {"disk", Verdict::kFailed, space.error().message, "make STORAGE_PATH readable"};
   }
-  if (!AllowsDirectIo(path)) {
+  if (!compute::IsOnZfs(path) && !AllowsDirectIo(path)) {
     return {"disk", Verdict::kFailed,
             fmt::format("the file system of {} does not support O_DIRECT, so guests cannot start",
                         path.string()),

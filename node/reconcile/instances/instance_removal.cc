@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // These steps of InstanceBuilder take an instance from its host.
+#include "compute/apparmor.h"
 #include "compute/domain_logs.h"
 #include "compute/tpm.h"
 #include "node/base/file.h"
@@ -36,7 +37,9 @@ Result<void> InstanceBuilder::RemoveDomain(const DiskFate& fate) {
     if (!off && off.error().code != Code::kNotFound) return off;
     TRY(compute::KeepTpmState(id, FilesOf(id)));
   }
-  return hypervisor_.Remove(id, /*keep_nvram=*/fate.is_set_aside());
+  TRY(hypervisor_.Remove(id, /*keep_nvram=*/fate.is_set_aside()));
+  compute::RemoveAppArmorProfile(id.value);
+  return {};
 }
 
 Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps) {

@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests what a node does for its guests by its options and its disk, and when its work is cut short."""
 
+import os
+import subprocess
+
 from support.case import NodeTest
 from support.cluster import wait_for
+from support.three_nodes import ThreeNodes
 
 
 class OwnStart(NodeTest):
@@ -39,3 +43,42 @@ class OwnStart(NodeTest):
         self.addCleanup(self.bed.run, "h2", "sh", "-ec", "umount /srv/ram; rmdir /srv/ram")
         self.assertRegex(self.node.tool("check", options={"STORAGE_PATH": "/srv/ram/sf"}).stdout,
                          "disk +FAILED .* does not support O_DIRECT")
+
+    def test_a_delete_removes_only_the_apparmor_profile_of_its_domain(self):
+        """Test hosts have no AppArmor, so these files are empty. tests/package/machine has libvirt's own."""
+        uuid = self.client.create("confined")["uuid"]
+        self.client.wait(uuid, "created")
+        ours, foreign = (f"/etc/apparmor.d/libvirt/libvirt-{one}" for one in (uuid, "0" * 8 + uuid[8:]))
+        self.bed.run("h2", "sh", "-ec", f"mkdir -p /etc/apparmor.d/libvirt; touch {ours} {foreign}")
+        self.addCleanup(self.bed.run, "h2", "rm", "-f", ours, foreign)
+        self.client.delete(uuid)
+        self.assertEqual([foreign], self.bed.run("h2", "find", "/etc/apparmor.d/libvirt", "-name", f"*{uuid[8:]}").split())
+
+
+class OnXfs(ThreeNodes):
+    prefix, port = "xfs", 19880
+    hosts = ("h4",)
+
+    @classmethod
+    def make(cls, host, name):
+        image = cls.bed.dir / "xfs.raw"
+        cls.addClassCleanup(image.unlink)
+        subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=4g"], check=True)
+        loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+        cls.addClassCleanup(subprocess.run, ["losetup", "--detach", loop], check=True)
+        device = os.stat(loop).st_rdev
+        cls.bed.run(host, "sh", "-ec", f"""mknod /dev/xfs b {os.major(device)} {os.minor(device)}
+            mount --mkdir /dev/xfs /srv/{name}; rm /dev/xfs""")
+        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", f"/srv/{name}")
+        return super().make(host, name)
+
+    def test_a_disk_has_the_extent_size_hint_of_qemu(self):
+        client = self.nodes[0].client()
+        uuid = client.create("box")["uuid"]
+        client.wait(uuid, "created")
+        self.addCleanup(client.delete, uuid)
+        storage = self.nodes[0].options["STORAGE_PATH"]
+        self.bed.run("h4", "qemu-img", "create", "-f", "qcow2", f"{storage}/qemu.qcow2", "1G")
+        hints = [self.bed.run("h4", "xfs_io", "-r", "-c", "extsize", f"{storage}/{path}").split()[0]
+                 for path in ("qemu.qcow2", f"instances/{uuid}/disk0.qcow2")]
+        self.assertEqual(["[1048576]"] * 2, hints)
