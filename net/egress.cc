@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <fmt/ranges.h>
 #include <linux/if_packet.h>
+#include <linux/ip.h>
 #include <net/ethernet.h>
 #include <netinet/if_ether.h>
 #include <sys/socket.h>
@@ -88,6 +89,12 @@ Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
   return egress;
 }
 
+std::string FindDnsNic(Netlink& netlink, const Uplink& uplink) {
+  const auto server = IpAddress::Parse(uplink.dns_server);
+  const std::string nic = server ? netlink.NicTowards(*server).value_or("") : "";
+  return nic == uplink.nic || nic.starts_with(kWayOut) ? "" : nic;
+}
+
 Knock GuestsKnock(const WantedEgress& egress) {
   return {.hook = "forward",
           .in = fmt::format("{}1", kWayOut),
@@ -109,6 +116,13 @@ Result<void> Egress::Keep(const EgressWish& wish, BootTime now) {
 }
 
 Result<void> Egress::Look(const EgressWish& wish, bool same) {
+  // Errors are ignored, because a former link may be gone.
+  if (kept_ && kept_->egress.dns_nic != wish.egress.dns_nic)
+    (void)ForwardFromDnsNic(kept_->egress, false);
+  if (kept_ && kept_->egress.nic != wish.egress.nic) {
+    (void)KeepAnswers(kept_->egress, {});
+    announcements_left_ = kAnnouncements;
+  }
   if (wish.addresses.empty()) {
     if (!same) TRY(Clear(wish.cluster_id, wish.egress));
     kept_ = wish;
@@ -125,6 +139,7 @@ Result<void> Egress::Look(const EgressWish& wish, bool same) {
   std::set<IpAddress> answered = wish.addresses;
   if (!wish.egress.has_neighbours) std::erase_if(answered, IsPrivate);
   TRY(netlink_.Do(Forward{TRY(netlink_.FindLink(wish.egress.nic)).index}));
+  (void)ForwardFromDnsNic(wish.egress, true);  // A VPN's link may be gone for a while.
   return KeepAnswers(wish.egress, answered);
 }
 
@@ -133,7 +148,10 @@ Result<void> Egress::Clear(const std::string& cluster_id, const WantedEgress& eg
   kept_.reset();
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = "table ip " + SourcesTable(cluster_id);
-  if (nftables.Run("list " + table)) TRY(nftables.Run("delete " + table));
+  if (nftables.Run("list " + table)) {
+    (void)ForwardFromDnsNic(egress, false);
+    TRY(nftables.Run("delete " + table));
+  }
   TRY(KeepForeignRules(cluster_id, false));
   return egress.nic.empty() ? Result<void>() : KeepAnswers(egress, {});
 }
@@ -155,6 +173,13 @@ Result<void> Egress::KeepRules(const EgressWish& wish) {
   if (changed || (egress.publish_address && kept_->published != wish.published))
     log::IfFailed("forgetting flows", ForgetFlows(is_outdated));
   return KeepForeignRules(wish.cluster_id, true);
+}
+
+// The answers of the DNS server need it. A router forwards from all links anyway.
+Result<void> Egress::ForwardFromDnsNic(const WantedEgress& egress, bool wanted) {
+  if (egress.router || egress.dns_nic.empty()) return {};
+  const int link = TRY(netlink_.FindLink(egress.dns_nic)).index;
+  return netlink_.Do(SetInet{link, IPV4_DEVCONF_FORWARDING, wanted ? 1U : 0U});
 }
 
 // In one step, so that guests are never without a shield.

@@ -10,6 +10,7 @@
 #include "net/nftables.h"
 #include "net/packet_filter.h"
 #include "net/services_spec.h"
+#include "net/uplink.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
 
@@ -24,6 +25,10 @@ bool IsRouter();
 /// Reads the host's links and settings for the way out by `nic`.
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
                                     const Netblock& floating);
+
+/// Returns the link by which guests reach their DNS server, such as a VPN's. It is empty if they
+/// need none beside the egress NIC.
+std::string FindDnsNic(Netlink& netlink, const Uplink& uplink);
 
 /// A guest's new connection to the outside, to find the rule of this host that blocks it.
 Knock GuestsKnock(const WantedEgress& egress);
@@ -64,6 +69,7 @@ class Egress {
  private:
   Result<void> Look(const EgressWish& wish, bool same);
   Result<void> KeepRules(const EgressWish& wish);
+  Result<void> ForwardFromDnsNic(const WantedEgress& egress, bool wanted);
   Result<void> ReplaceRules(const std::string& rules);
   Result<void> KeepAnswers(const WantedEgress& egress, const std::set<IpAddress>& addresses);
   Result<void> Announce(const Link& nic, const std::set<IpAddress>& addresses);

@@ -286,6 +286,8 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
                        {"database_ports", shield.database_ports},
                        {"has_databases", !databases.empty()},
                        {"databases", databases},
+                       {"has_dns_nic", !egress.dns_nic.empty()},
+                       {"dns_nic", egress.dns_nic},
                        {"has_dns_servers", !dns_servers.empty()},
                        {"dns_servers", dns_servers}};
   return TRY(templates.Render("egress.nft", values)) + TRY(templates.Render("shield.nft", values));
@@ -321,7 +323,7 @@ Result<void> CheckNatTemplates(const Templates& templates) {
   network.routed.emplace_back();
   TRY(GatewayRules(network, templates));
   const Shield shield{.nodes = {{}}, .databases = {{}}, .dns_servers = {{}}};
-  TRY(EgressRules("0", {.router = false, .masquerade = true}, shield, templates));
+  TRY(EgressRules("0", {.router = false, .masquerade = true, .dns_nic = "vpn"}, shield, templates));
   TRY(EgressRules("0", {.router = true, .masquerade = false}, {}, templates));
   return {};
 }

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -151,6 +152,16 @@ std::optional<LinkAddress> ToLinkAddress(nlmsghdr* message) {
   return LinkAddress{.link = static_cast<int>(header->ifa_index),
                      .address = {ntohl(Get<std::uint32_t>(attributes[IFA_LOCAL]))},
                      .prefix_length = header->ifa_prefixlen};
+}
+
+std::optional<unsigned> ToLinkOfRoute(nlmsghdr* message) {
+  nlattr* attributes[RTA_MAX + 1] = {};
+  if (message->nlmsg_type != RTM_NEWROUTE ||
+      nlmsg_parse(message, sizeof(rtmsg), attributes, RTA_MAX, nullptr) != 0 ||
+      static_cast<const rtmsg*>(nlmsg_data(message))->rtm_type != RTN_UNICAST) {
+    return {};
+  }
+  return Get<std::uint32_t>(attributes[RTA_OIF]);
 }
 
 std::optional<AddProxyNeighbour> ToProxyNeighbour(nlmsghdr* message) {
@@ -300,6 +311,16 @@ Result<std::vector<AddProxyNeighbour>> Netlink::ProxyNeighbours() {
   };
   TRY(Read(AllProxyNeighbours{}, take, [&] { proxies.clear(); }));
   return proxies;
+}
+
+Result<std::string> Netlink::NicTowards(IpAddress address) {
+  unsigned link = 0;
+  TRY(Read(RouteTo{address},
+           [&](nlmsghdr* message) { link = ToLinkOfRoute(message).value_or(link); }));
+  std::array<char, IF_NAMESIZE> name{};
+  if (::if_indextoname(link, name.data()) == nullptr)
+    return Fail(Code::kNotFound, "no interface leads to {}", ToString(address));
+  return name.data();
 }
 
 Result<void> Netlink::Do(std::span<const Change> changes) {

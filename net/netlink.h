@@ -42,6 +42,8 @@ class Netlink {
   Result<std::vector<LinkAddress>> Addresses();
   /// The addresses for which the kernel answers ARP on behalf of others.
   Result<std::vector<AddProxyNeighbour>> ProxyNeighbours();
+  /// The name of the link by which packets for `address` leave. Fails if they stay on this host.
+  Result<std::string> NicTowards(IpAddress address);
 
   Result<void> Do(const Change& change) { return Do({&change, 1}); }
   /// Makes all changes in order, even after one has failed, and returns the first error. The first

@@ -388,6 +388,15 @@ Message Write(const AllAddresses&) {
   return {RTM_GETADDR, NLM_F_DUMP, header};
 }
 
+Message Write(const RouteTo& question) {
+  rtmsg header = {};
+  header.rtm_family = AF_INET;
+  header.rtm_dst_len = 32;
+  Message message(RTM_GETROUTE, NLM_F_ACK, header);
+  message.Address(RTA_DST, question.address);
+  return message;
+}
+
 Message Write(const AllProxyNeighbours&) { return {RTM_GETNEIGH, NLM_F_DUMP, OfProxy(0)}; }
 
 }  // namespace
@@ -486,6 +495,7 @@ std::string Describe(const Question& question) {
     std::string operator()(const FdbEntriesOf&) { return "list forwarding entries of a link"; }
     std::string operator()(const AllAddresses&) { return "list addresses"; }
     std::string operator()(const AllProxyNeighbours&) { return "list proxy neighbours"; }
+    std::string operator()(const RouteTo& q) { return "find a route to " + ToString(q.address); }
   } describe;
   return std::visit(describe, question);
 }

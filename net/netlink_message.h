@@ -29,9 +29,12 @@ struct FdbEntriesOf {
 };
 struct AllAddresses {};
 struct AllProxyNeighbours {};
+struct RouteTo {
+  IpAddress address;
+};
 /// A query to the kernel.
 using Question = std::variant<AllLinks, LinkNamed, LinksOfKind, AllFdbEntries, FdbEntriesOf,
-                              AllAddresses, AllProxyNeighbours>;
+                              AllAddresses, AllProxyNeighbours, RouteTo>;
 
 MessageHandle ToMessage(const Question& question);
 MessageHandle ToMessage(const Change& change);

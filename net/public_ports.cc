@@ -98,7 +98,8 @@ Result<void> RouteIpv6Into(const NodeLink& link, Netlink& netlink) {
 
 }  // namespace
 
-Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wanted) {
+Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wanted,
+                                                  const std::string& nic_name) {
   std::set<std::uint16_t> kept;
   if (wanted.gateways.empty()) {
     if (loaded_ != "") TRY(Clear());
@@ -109,13 +110,15 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
     if (wanted.gateways.contains(port)) kept.insert(port);
   }
   Netlink netlink = TRY(Netlink::Open());
-  const auto nic = netlink.FindLink(nic_);
-  if (!nic) return Fail(Code::kNotReady, "interface '{}' (NODE_EGRESS_NIC) does not exist", nic_);
+  const auto nic = netlink.FindLink(nic_name);
+  if (!nic)
+    return Fail(Code::kNotReady, "interface '{}' (NODE_EGRESS_NIC) does not exist", nic_name);
   const NodeLink link = NodeLink::Of(settings_.cluster_id);
   const bool has_peers = !wanted.peers.empty() && netlink.FindLink(link.name);
-  const auto own_address = AddressOnNic(nic_, settings_.local);
+  const auto own_address = AddressOnNic(nic_name, settings_.local);
   json values = ClusterValues(settings_, wanted);
-  values.update({{"nic", nic_}, {"kept", kept}, {"has_peers", has_peers}, {"router", IsRouter()}});
+  values.update(
+      {{"nic", nic_name}, {"kept", kept}, {"has_peers", has_peers}, {"router", IsRouter()}});
   std::string rules = TRY(templates_.Render(
       "public.nft", WithAddresses(values, wanted.gateways, wanted.addresses, own_address)));
   const bool ipv6 = !wanted.gateways6.empty() && KernelHasIpv6();
@@ -123,7 +126,7 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
     values["router"] = true;  // forwarding6.nft decides that.
     rules += TRY(templates_.Render(
         "public.nft",
-        WithAddresses(values, wanted.gateways6, wanted.addresses6, PublicIpv6Address(nic_))));
+        WithAddresses(values, wanted.gateways6, wanted.addresses6, PublicIpv6Address(nic_name))));
   }
   TRY(Load(rules, ipv6));
   TRY(KeepDockerRules(link.name, PublicTable(settings_.cluster_id), /*wanted=*/true));

@@ -32,13 +32,13 @@ struct WantedPublicPorts {
 /// Thread: worker (blocks); one at a time.
 class PublicPorts {
  public:
-  /// Packets of clients arrive on the link `nic`.
-  PublicPorts(MeshSettings settings, std::string nic, const Templates& templates)
-      : settings_(std::move(settings)), nic_(std::move(nic)), templates_(templates) {}
+  PublicPorts(MeshSettings settings, const Templates& templates)
+      : settings_(std::move(settings)), templates_(templates) {}
 
   /// Returns the wanted ports that programs of this host listen on. Those programs keep their
-  /// ports. If no port is wanted, all rules are removed.
-  Result<std::set<std::uint16_t>> Keep(const WantedPublicPorts& wanted);
+  /// ports. If no port is wanted, all rules are removed. Packets of clients arrive on `nic_name`.
+  Result<std::set<std::uint16_t>> Keep(const WantedPublicPorts& wanted,
+                                       const std::string& nic_name);
 
  private:
   Result<void> Clear();
@@ -48,7 +48,6 @@ class PublicPorts {
   Result<void> Load(const std::string& rules, bool ipv6);
 
   const MeshSettings settings_;
-  const std::string nic_;
   const Templates& templates_;
   WantedPublicPorts answered_;         ///< These were the ports at the last call.
   std::optional<std::string> loaded_;  ///< It is unset until the first call has succeeded.

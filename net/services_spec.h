@@ -120,6 +120,7 @@ struct WantedEgress {
   std::optional<IpAddress> publish_address = {};  ///< see WantedNetwork
   bool has_neighbours = true;  ///< false: each address of `nic` is alone in its netblock
   std::optional<Ipv6Address> address6 = {};  ///< none: IPv6 cannot leave by `nic`
+  std::string dns_nic = {};                  ///< leads to DNS_SERVER, if `nic` does not
   auto operator<=>(const WantedEgress&) const = default;
 };
 

@@ -42,6 +42,7 @@
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
 #include "node/options/config.h"
+#include "node/options/late_network.h"
 #include "node/store/schema.h"
 
 namespace sf {
@@ -188,14 +189,16 @@ int main(int argc, char** argv) {
     return sf::ReadInvocation(arguments, sf::ReadEnvironment(), sf::ReadHostFacts());
   };
   auto invocation = read();
-  if (invocation && invocation->command == sf::Command::kRun) {
+  if (invocation && (invocation->command == sf::Command::kRun ||
+                     invocation->command == sf::Command::kOpenPorts)) {
+    sf::log::SetUp(invocation->config.log_level, invocation->config.log_format);
+    sf::AwaitMount(invocation->config.storage_path);  // It has the node's last address.
     invocation = sf::AwaitAddress(*std::move(invocation), read);
   }
   if (!invocation) {
     std::fprintf(stderr, "sf-node: %s\n", invocation.error().message.c_str());
     return 2;
   }
-  if (invocation->command == sf::Command::kRun) sf::AwaitMount(invocation->config.storage_path);
   // A report reads the disk only in its parts, which have time limits.
   if (invocation->command != sf::Command::kReport) sf::RecallDatabaseHosts(invocation->config);
   if (invocation->command == sf::Command::kProbeKvm) return sf::compute::RunKvmProbe();

@@ -74,7 +74,7 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
   const auto found = net::FindMeshes(mesh.settings(), kernel);
   const auto outcome = TRY(mesh.Keep({}, kernel));
   if (!outcome.errors.empty()) return tl::unexpected(outcome.errors.begin()->second);
-  TRY(net::PublicPorts(settings, "", templates).Keep({}));
+  TRY(net::PublicPorts(settings, templates).Keep({}, ""));
   TRY(net::Ipv6Forwarding(cluster_id, templates).Clear());
   TRY(mesh.KeepNodeLink({}, kernel));
   TRY(net::HostGuard(settings, templates).Keep({}));
@@ -90,7 +90,7 @@ constexpr const char* kMemories[] = {
     "secrets.json",   "local_api.json",         "picture.json",  "role.json",
     "peers",          "certificates",           "node_name",     "database_hosts",
     "moved_database", "database_authority.pem", "wireguard.key", "wireguard.conf",
-    "api.sock",       "database_password",      "reviving"};
+    "api.sock",       "database_password",      "reviving",      "node_ip"};
 
 Result<void> AskForName(const Config& config) {
   fmt::print(
@@ -200,7 +200,8 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
     TRY(StopServices(docker, done));
   }
   TRY(RemoveAll(settings.folder));
-  TRY(reconcile::ClearEgress(settings, store::RecallPicture(config.storage_path)));
+  TRY(reconcile::ClearEgress(settings, {config.node_egress_nic, config.dns_server},
+                             store::RecallPicture(config.storage_path)));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
   return done;
 }

@@ -316,7 +316,6 @@ std::vector<Finding> CheckFirewall(const Config& config) {
 }
 
 Result<void> OpenPorts(const Config& config) {
-  if (config.node_ip.empty()) return Fail(Code::kNotReady, "this host has no address yet");
   for (const Finding& finding : CheckFirewall(config)) {
     for (const std::string& command : finding.commands) {
       // The commands have no text from users, and those of firewalld have quotes.

@@ -36,6 +36,7 @@
 #include "node/daemon/storage_checks.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
+#include "node/options/late_network.h"
 
 namespace sf {
 namespace {
@@ -249,6 +250,8 @@ Result<void> SetUp(const Invocation& invocation) {
   }
   OptionTexts options = invocation.given;
   if (known) {
+    // The daemon must not wait for an address that the operator has replaced.
+    log::IfFailed("saving the node's address", RememberAddress(config));
     TRY(FollowNewAddress(config, options, invocation.config_file));
   } else {
     AddRamReserve(config, options);

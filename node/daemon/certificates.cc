@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/http/authority.h"
 #include "node/http/tls.h"
+#include "node/options/late_network.h"
 #include "node/process/child_process.h"
 
 namespace sf {
@@ -38,7 +39,8 @@ std::vector<std::string> ApiIpv6Addresses(const Config& config) {
     if (!address) continue;
     if (*address != Ipv6Address()) {
       addresses.push_back(text);
-    } else if (const auto own = net::PublicIpv6Address(config.node_egress_nic)) {
+    } else if (const auto own =
+                   net::PublicIpv6Address(DetectUplink(config, {config.node_egress_nic}).nic)) {
       addresses.push_back(ToString(*own));
     }
   }

@@ -31,6 +31,7 @@
 #include "node/http/local_server.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
+#include "node/options/late_network.h"
 #include "node/protocols/local_api.h"
 #include "node/store/cache/urgent_change.h"
 
@@ -51,6 +52,7 @@ Result<Ground> PrepareGround(const Config& config) {
   TRY(MakeFolders(config.storage_path));
   StorageLock lock = TRY(StorageLock::Take(config.storage_path));
   TRY(KeepNodeName(config));
+  log::IfFailed("saving the node's address", RememberAddress(config));
   auto accelerator = TRY(ChooseAccelerator(config));
   auto store = OpenStore(config);
   const FirstSecrets first = TRY(AwaitSecrets(config, *store));

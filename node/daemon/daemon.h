@@ -62,6 +62,7 @@ class Daemon {
   void FollowKeys(const std::string& key_ring);   // It runs on a worker.
   Result<void> RefreshCertificates();             // It runs on a worker.
   Result<void> TellLocalCommands();
+  void FollowUplink();                // It runs on a worker.
   void ReadUsage();                   // It runs on a worker.
   Result<void> Maintain();            // It runs on a worker.
   Result<void> TendFiles();           // It runs on a worker.

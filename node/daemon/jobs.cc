@@ -16,6 +16,7 @@
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
+#include "node/options/late_network.h"
 #include "node/protocols/local_api.h"
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/instances/due_instances.h"
@@ -57,8 +58,8 @@ Result<void> Daemon::DeclareLost() {
 }
 
 NodeRecord Daemon::Describe() {
-  NodeRecord node = DescribeNode(core_.config, *core_.keys.Read(), files_.shelf.Reclaimable(),
-                                 core_.accelerator->type(), ram_ratio_);
+  NodeRecord node = DescribeNode(core_.config, core_.uplink.Read()->nic, *core_.keys.Read(),
+                                 files_.shelf.Reclaimable(), core_.accelerator->type(), ram_ratio_);
   overhead_mb_ = node.overhead_mb;
   networks_.meshes.Describe(node);
   node.hardware = guests_.hardware.Describe(ram_ratio_);
@@ -179,13 +180,23 @@ void Daemon::Report(const reconcile::Desired& desired, const reconcile::Actual& 
   guests_.agents.Follow(reconcile::AgentGuests(desired, actual, guests_.host.instances_folder));
 }
 
+void Daemon::FollowUplink() {
+  net::Uplink uplink = DetectUplink(core_.config, *core_.uplink.Read());
+  if (uplink == *core_.uplink.Read()) return;
+  log::Info("the host's network has changed egress_nic={} dns_server={}", uplink.nic,
+            uplink.dns_server);
+  core_.uplink.Write(std::move(uplink));
+  networks_.services.Wake();
+  networks_.public_ports.Wake();
+}
+
 // Skips the reading if libvirt does not answer, because all instances would count as off.
 void Daemon::ReadUsage() {
   const auto instances = guests_.hypervisor.ReadUsage();
   if (!instances) return;
   compute::UsageHistory::Users users;
   for (const auto& [instance, usage] : *instances) users.emplace(instance.value, usage);
-  std::set<std::string> nics = {core_.config.node_mesh_nic, core_.config.node_egress_nic};
+  std::set<std::string> nics = {core_.config.node_mesh_nic, core_.uplink.Read()->nic};
   nics.erase("");
   users.emplace(compute::UsageHistory::kHost,
                 compute::ReadHostUsage(core_.config.storage_path, nics));

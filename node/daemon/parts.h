@@ -5,6 +5,7 @@
 
 #include "compute/self_test.h"
 #include "images/scrub.h"
+#include "net/uplink.h"
 #include "node/api/api.h"
 #include "node/api/forwarding/peer_blobs.h"
 #include "node/cluster/cluster.h"
@@ -47,7 +48,10 @@ struct Ground {
 
 /// Holds the threads, the rows and the cluster, which all other parts use.
 struct Core : Ground {
-  explicit Core(Ground ground) : Ground(std::move(ground)) { keys.Write(first.secrets.keys); }
+  explicit Core(Ground ground) : Ground(std::move(ground)) {
+    keys.Write(first.secrets.keys);
+    uplink.Write({config.node_egress_nic, config.dns_server});
+  }
 
   const NodeId self{config.node_name};
   const std::string& cluster_id = first.secrets.cluster_id;
@@ -61,6 +65,7 @@ struct Core : Ground {
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
   Published<PendingUpdates> updates;
+  Published<net::Uplink> uplink;              ///< `config` has only the values of the start.
   std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.

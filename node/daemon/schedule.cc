@@ -170,6 +170,8 @@ void Daemon::AddJobs() {
   files_job_ =
       &jobs_.OnDemand({.name = "files", .key = "maintenance"}, [this] { return TendFiles(); });
   jobs_.Every(kMaintenancePeriod, {.name = "maintenance"}, [this] { return Maintain(); });
+  jobs_.Every(10s, {.name = "uplink", .needs_database = false},
+              WithoutResult([this] { FollowUplink(); }));
   // A hung guest can make this reading fail, and that is no fault of the node.
   jobs_.Every(compute::UsageHistory::kPeriod, {.name = "usage"},
               WithoutResult([this] { ReadUsage(); }));

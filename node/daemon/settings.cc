@@ -138,14 +138,12 @@ reconcile::ServicesSettings ToServicesSettings(const Config& config,
   settings.dnsmasq = "/usr/sbin/dnsmasq";
   // This is no RuntimeDirectory of the unit, because the container outlives the daemon.
   settings.folder = fmt::format("/run/sf-services/{:.8}-{}", secrets.cluster_id, config.node_name);
-  settings.egress_nic = config.node_egress_nic;
   settings.floating_network = config.floating_network;
   settings.publish_address = config.publish_address;
   settings.guest_flows = config.guest_flows;
   for (const auto& [name, port] : config.sql.hosts) {
     settings.databases.emplace_back(name, static_cast<std::uint16_t>(port));
   }
-  if (const auto server = IpAddress::Parse(config.dns_server)) settings.dns_servers = {*server};
   return settings;
 }
 
@@ -167,8 +165,8 @@ Result<double> RamRatio(const Config& config, store::Store& store) {
                                          : ToNumber<double>(ratio).value_or(0);
 }
 
-NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t reclaimable,
-                        compute::VirtType virt_type, double ram_ratio) {
+NodeRecord DescribeNode(const Config& config, const std::string& egress_nic, const KeyRing& keys,
+                        std::uint64_t reclaimable, compute::VirtType virt_type, double ram_ratio) {
   NodeRecord node;
   node.name = NodeId(config.node_name);
   node.ip = config.node_ip;
@@ -183,11 +181,10 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   node.undo_s = config.undo_time.count();
   node.mtu = MtuOf(config.node_mesh_nic);
   node.public_ip = config.public_address;
-  const auto on_nic = net::AddressOnNic(config.node_egress_nic,
-                                        IpAddress::Parse(config.node_ip).value_or(IpAddress()));
+  const auto on_nic =
+      net::AddressOnNic(egress_nic, IpAddress::Parse(config.node_ip).value_or(IpAddress()));
   if (node.public_ip.empty() && on_nic) node.public_ip = ToString(*on_nic);
-  if (const auto ipv6 = net::PublicIpv6Address(config.node_egress_nic))
-    node.public_ip6 = ToString(*ipv6);
+  if (const auto ipv6 = net::PublicIpv6Address(egress_nic)) node.public_ip6 = ToString(*ipv6);
   for (const IpAddress own : net::OwnIpv4Addresses()) node.addresses4.push_back(ToString(own));
   // Any node may come to answer at this address, so no guest on a LAN must get it.
   if (config.publish_address) node.addresses4.push_back(ToString(*config.publish_address));

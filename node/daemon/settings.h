@@ -52,8 +52,8 @@ Result<void> EnsureFloatingNetwork(const Config& config, store::Store& store);
 Result<std::unique_ptr<compute::Accelerator>> ChooseAccelerator(const Config& config);
 /// The content of this node's row.
 /// `reclaimable`: bytes on the disk that the node deletes when it needs room.
-NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t reclaimable,
-                        compute::VirtType virt_type, double ram_ratio);
+NodeRecord DescribeNode(const Config& config, const std::string& egress_nic, const KeyRing& keys,
+                        std::uint64_t reclaimable, compute::VirtType virt_type, double ram_ratio);
 
 /// RAM_OVERCOMMIT_RATIO, or that of the cluster, which its first node decides. 0: the node promises
 /// no more memory than it has.

@@ -5,6 +5,7 @@ sf_library(sf_config
   config_file.cc
   config_options.cc
   host_facts.cc
+  late_network.cc
   option_names.cc
   option_values.cc
   sql_url.cc)

@@ -4,16 +4,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <fstream>
 #include <sstream>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "node/base/file.h"
-#include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/options/command_line.h"
@@ -90,6 +87,7 @@ Result<void> Apply(const ConfigOption& option, const HostFacts& host, Settings& 
                    Config& config) {
   const std::string name(option.name);
   if (!settings.contains(name)) {
+    if (option.find != nullptr) config.detected.insert(name);
     auto value = option.find == nullptr ? Result<std::string>(std::string(option.default_text))
                                         : option.find(host, config);
     if (!value) {
@@ -202,16 +200,6 @@ Result<std::optional<std::string>> ReadSystemKey(const std::string& file,
   return key;
 }
 
-constexpr std::chrono::seconds kPeriod{1};
-
-/// Why the daemon cannot begin yet; empty if it can.
-std::string WhatIsMissing(const Config& config) {
-  const auto missing = config.missing.find("NODE_IP");
-  if (missing != config.missing.end()) return missing->second;
-  if (IsOwnAddress(config.node_ip)) return "";
-  return fmt::format("no interface of this host has NODE_IP {}", config.node_ip);
-}
-
 }  // namespace
 
 Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
@@ -257,27 +245,6 @@ Environment ReadEnvironment() {
     }
   }
   return environment;
-}
-
-Result<Invocation> AwaitAddress(Invocation first, const std::function<Result<Invocation>()>& read) {
-  Result<Invocation> invocation = std::move(first);
-  std::string said;
-  for (;;) {
-    if (!invocation) return invocation;
-    const std::string missing = WhatIsMissing(invocation->config);
-    if (missing.empty() && said.empty()) return invocation;
-    log::SetUp(invocation->config.log_level, invocation->config.log_format);
-    if (missing.empty()) {
-      log::Info("this host has the address {} now", invocation->config.node_ip);
-    } else if (missing != said) {
-      log::Warn("waiting for an address: {}", missing);
-    }
-    // Also waits after the address has appeared, because routes and name servers follow a moment
-    // later.
-    said = missing;
-    std::this_thread::sleep_for(kPeriod);
-    invocation = read();
-  }
 }
 
 std::map<std::string, std::string> SharedOptions(const Config& config) {

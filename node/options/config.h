@@ -5,9 +5,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -108,6 +108,8 @@ struct Config {
   /// Options without a value, each with the reason: NODE_IP while this host has no address, for
   /// which the daemon waits; and SQL_URL, if the command needs no database.
   std::map<std::string, std::string> missing;
+  /// Options that are not set, and whose default depends on the host.
+  std::set<std::string> detected;
 };
 
 enum class Command {
@@ -198,11 +200,6 @@ Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
                                   const Environment& environment, const HostFacts& host);
 
 Environment ReadEnvironment();
-
-/// Returns the options once this host has the address NODE_IP. After a power cut, DHCP may answer
-/// long after the daemon was started. Meanwhile, logs what it waits for, and calls `read` once a
-/// second, because other options depend on the address.
-Result<Invocation> AwaitAddress(Invocation first, const std::function<Result<Invocation>()>& read);
 
 /// The options that must be the same on all nodes, with their values, as the file has them. They
 /// include SQL_URL, so they are secret.

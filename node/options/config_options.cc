@@ -147,7 +147,7 @@ Result<std::string> NodeIpAndLoopback(const HostFacts&, const Config& config) {
   return config.node_ip.empty() ? "127.0.0.1" : config.node_ip + ",127.0.0.1";
 }
 
-Result<std::string> HostDnsServer(const HostFacts& host, const Config&) { return host.dns_server; }
+Result<std::string> DnsServer(const HostFacts& host, const Config&) { return host.dns_server; }
 
 /// libvirtd serves only five calls at a time, so more starts would time out in its queue.
 Result<std::string> BuildsForCores(const HostFacts& host, const Config&) {
@@ -299,7 +299,7 @@ std::vector<ConfigOption> NetworkOptions() {
        "shakenfist-services:" + ThisVersion(), Text(&Config::services_image, IsNotEmpty)},
       {"DNS_SERVER", "ADDRESS", "The DNS server that instances in networks with NAT get by DHCP.",
        "the host's own; behind a local stub, the stub's upstream server",
-       Text(&Config::dns_server, IsIpv4OrEmpty), HostDnsServer},
+       Text(&Config::dns_server, IsIpv4OrEmpty), DnsServer},
   };
 }
 

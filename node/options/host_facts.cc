@@ -54,20 +54,24 @@ std::map<std::string, std::string> ReadNics() {
   return nics;
 }
 
-/// The source address that the kernel would use for the Internet. Connecting a UDP socket only
-/// looks up the route, and sends nothing.
+/// An address for documentation, which only the default route covers.
+constexpr IpAddress kInternet = {0xc6336401};  // 198.51.100.1
+
+/// The source address that the kernel would use for the Internet, unless it is a placeholder.
+/// Connecting a UDP socket only looks up the route, and sends nothing.
 std::string DefaultRouteSource() {
   const int probe = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(9);
-  ::inet_pton(AF_INET, "198.51.100.1", &address.sin_addr);  // an address for documentation
+  address.sin_addr.s_addr = htonl(kInternet.value);
   socklen_t size = sizeof address;
   const bool routed =
       ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
       ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
   if (probe >= 0) ::close(probe);
-  return routed ? ToText(address) : "";
+  const std::string source = routed ? ToText(address) : "";
+  return source.starts_with("169.254.") || source == ToString(net::kDummyAddress) ? "" : source;
 }
 
 /// The files that name the DNS servers. resolv.conf may name only a resolver on this host; then
@@ -105,17 +109,20 @@ HostFacts ReadHostFacts() {
   if (::gethostname(name.data(), name.size() - 1) == 0) facts.name = name.data();
   facts.nic_by_address = ReadNics();
   facts.address = DefaultRouteSource();
-  if (facts.address.starts_with("169.254.") || facts.address == ToString(net::kDummyAddress))
-    facts.address.clear();
-  if (const auto nic = facts.nic_by_address.find(facts.address);
-      nic != facts.nic_by_address.end()) {
-    facts.egress_nic = nic->second;
-  }
+  facts.egress_nic = DefaultRouteNic();
   if (facts.address.empty()) facts.address = ReadOnlyAddress();
-  facts.dns_server = FindDnsServer(kResolvers);
+  facts.dns_server = HostDnsServer();
   facts.cores = std::max(1U, std::thread::hardware_concurrency());
   return facts;
 }
+
+std::string DefaultRouteNic() {
+  auto netlink = net::Netlink::Open();
+  if (!netlink || DefaultRouteSource().empty()) return "";
+  return netlink->NicTowards(kInternet).value_or("");
+}
+
+std::string HostDnsServer() { return FindDnsServer(kResolvers); }
 
 std::string OnlyAddress(const std::vector<net::Link>& links,
                         const std::vector<net::LinkAddress>& addresses) {

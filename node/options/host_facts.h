@@ -24,6 +24,10 @@ struct HostFacts {
 
 HostFacts ReadHostFacts();
 
+/// These read only `egress_nic` and `dns_server`, which is cheap also on a host with many links.
+std::string DefaultRouteNic();
+std::string HostDnsServer();
+
 /// The address at which other hosts reach this one, if there is exactly one. Ignores bridges that
 /// join only guests or containers, as those of Docker and libvirt do, and link-local addresses
 /// (169.254.0.0/16), because a host has both even before its network is up.

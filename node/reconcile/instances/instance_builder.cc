@@ -308,7 +308,7 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
     drive.interfaces.push_back(
-        ToDriveInterface(nic.interface, nic.network, nic.end.mtu, settings_.dns_server));
+        ToDriveInterface(nic.interface, nic.network, nic.end.mtu, settings_.dns_server()));
   }
   const std::filesystem::path path = FilesOf(instance.uuid).config_drive();
   TRY(images::WriteConfigDrive(path, drive));

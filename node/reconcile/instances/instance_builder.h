@@ -48,7 +48,7 @@ struct HostSettings {
   std::filesystem::path instances_folder;
   std::function<compute::VirtType()> virt_type;  ///< for a guest that starts now
   std::string console_address;                   ///< where serial consoles and screens listen
-  std::string dns_server;                        ///< for guests of networks with NAT; may be empty
+  std::function<std::string()> dns_server;       ///< for networks with NAT; may be empty
   int iops = 0;                                  ///< GUEST_IOPS
   std::function<std::vector<PciDevice>()> pci_devices = {};  ///< as they are now
 };

@@ -31,17 +31,15 @@ Result<void> Ipv6Keeper::Keep() {
   };
   if (std::ranges::none_of(rows->networks, needs_it)) return options_.forwarding.Clear();
   if (net::KernelHasIpv6()) TRY(options_.forwarding.Keep());
-  if (options_.cluster()->role.holder != options_.self ||
-      net::PublicIpv6Address(options_.egress_nic))
-    return {};
+  const std::string nic = options_.uplink.Read()->nic;
+  if (options_.cluster()->role.holder != options_.self || net::PublicIpv6Address(nic)) return {};
   const auto has_ipv6 = [&](const NodeRecord& node) {
     return node.name != options_.self && !node.public_ip6.empty();
   };
   // A site without IPv6 is no fault of this node.
   if (std::ranges::none_of(rows->nodes, has_ipv6)) return {};
   return Fail(Code::kNotReady,
-              "the network node is missing an IPv6 address or default route on '{}'",
-              options_.egress_nic);
+              "the network node is missing an IPv6 address or default route on '{}'", nic);
 }
 
 }  // namespace sf::reconcile

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "net/ipv6_forwarding.h"
+#include "net/uplink.h"
 #include "node/base/metrics.h"
 #include "node/base/periodic_job.h"
 #include "node/base/published.h"
@@ -25,7 +26,7 @@ class Ipv6Keeper {
     const store::CurrentPicture& rows;
     ReadCluster cluster;
     net::Ipv6Forwarding forwarding;
-    std::string egress_nic;
+    const Published<net::Uplink>& uplink;
     Metrics& metrics;
   };
 

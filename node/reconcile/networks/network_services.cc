@@ -100,6 +100,7 @@ NetworkServices::NetworkServices(Options options)
       cluster_(std::move(options.cluster)),
       templates_(options.templates),
       events_(options.events),
+      uplink_(options.uplink),
       settings_(std::move(options.settings)),
       on_capable_(std::move(options.on_capable)),
       mesh_(settings_.mesh),
@@ -284,8 +285,9 @@ Result<void> NetworkServices::WriteRows(const store::CurrentPicture::Rows& rows,
                                         std::uint64_t term) {
   const Changed changed = served_rows_ ? ChangedNetworks(*served_rows_, *rows) : std::nullopt;
   if (changed && changed->empty()) return {};
-  TRY(UpdateDescriptions(*rows, changed));
-  const Wish wanted = TRY(Wanted(*rows));
+  const net::Uplink uplink = *uplink_.Read();
+  TRY(UpdateDescriptions(*rows, uplink, changed));
+  const Wish wanted = TRY(Wanted(*rows, uplink));
   const bool is_first = folder_.Stamp().empty();
   if (is_first) TRY(MakeFolder(settings_.folder, Readable::kByAll));
   net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
@@ -296,15 +298,18 @@ Result<void> NetworkServices::WriteRows(const store::CurrentPicture::Rows& rows,
       folder_.Write(std::move(services), wanted.networks, templates_, wanted.shield, changed);
   // The terms of a cluster that was recovered on an empty disk are lower than before.
   if (!written && written.error().code == Code::kConflict) TRY(RemoveAll(settings_.folder));
+  if (written && !changed) served_uplink_ = uplink;
   if (written && is_first) container_job_.Wake();
   return written;
 }
 
 // While the database is away, the container serves what was last written. A reboot has erased that,
-// so the rows that the node has saved take its place.
+// and a new uplink outdates it, so the rows that the node has saved take its place.
 Result<store::CurrentPicture::Rows> NetworkServices::RowsToServe() {
   auto rows = rows_.Known();
-  if (rows || rows.error().code != Code::kUnavailable || !folder_.Stamp().empty()) return rows;
+  if (rows || rows.error().code != Code::kUnavailable) return rows;
+  const bool has_new_uplink = served_uplink_ && served_uplink_ != *uplink_.Read();
+  if (!folder_.Stamp().empty() && !has_new_uplink) return rows;
   auto saved = rows_.Last();
   const std::string& cluster = saved->cluster.id;  // Rows from the disk have none.
   if (saved->as_of > 0 && (cluster.empty() || cluster == settings_.mesh.cluster_id)) return saved;
@@ -379,7 +384,6 @@ net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
     if (!addresses.empty()) known = std::move(addresses);
     for (const IpAddress address : known) shield.databases.emplace(address, port);
   }
-  shield.dns_servers.insert(settings_.dns_servers.begin(), settings_.dns_servers.end());
   return shield;
 }
 
@@ -394,14 +398,17 @@ std::optional<IpAddress> NetworkServices::PublishAddressBeside(
 }
 
 Result<void> NetworkServices::UpdateDescriptions(const store::Picture& rows,
+                                                 const net::Uplink& uplink,
                                                  const Changed& changed) {
   std::vector<Network> networks;
   for (const auto& [id, network] : rows.networks) {
     if (!changed || changed->contains(id)) networks.push_back(*network);
   }
   if (!changed) mtu_ = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.ReadLinks())));
-  WantedNetworks part = Describe(networks, AvoidDeadNodes(rows.Guests(changed), *cluster_()),
-                                 settings_.dns_servers, mtu_);
+  std::vector<IpAddress> dns_servers;
+  if (const auto server = IpAddress::Parse(uplink.dns_server)) dns_servers = {*server};
+  WantedNetworks part =
+      Describe(networks, AvoidDeadNodes(rows.Guests(changed), *cluster_()), dns_servers, mtu_);
   if (changed) {
     ReplaceNetworks(described_, *changed, std::move(part));
   } else {
@@ -410,12 +417,14 @@ Result<void> NetworkServices::UpdateDescriptions(const store::Picture& rows,
   return {};
 }
 
-Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows) {
+Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows,
+                                                      const net::Uplink& uplink) {
   net::Netlink netlink = TRY(net::Netlink::Open());
   Wish wish;
-  wish.egress =
-      TRY(net::DescribeEgress(netlink, settings_.egress_nic, FloatingNetblock(settings_, rows)));
+  wish.egress = TRY(net::DescribeEgress(netlink, uplink.nic, FloatingNetblock(settings_, rows)));
+  wish.egress.dns_nic = net::FindDnsNic(netlink, uplink);
   wish.shield = ShieldOf(rows.nodes);
+  if (const auto server = IpAddress::Parse(uplink.dns_server)) wish.shield.dns_servers = {*server};
   WantedNetworks wanted = described_;
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
   // Only now, because the reports include PUBLISH_ADDRESS, and must not disable it.
@@ -459,15 +468,18 @@ Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows
 // A container that is killed leaves its network settings on this host.
 Result<void> NetworkServices::StopServing() {
   TRY(docker_.Remove(ContainerOfOurs().name));
-  return ClearEgress(settings_, *rows_.Last());
+  return ClearEgress(settings_, *uplink_.Read(), *rows_.Last());
 }
 
-Result<void> ClearEgress(const ServicesSettings& settings, const store::Picture& rows) {
+Result<void> ClearEgress(const ServicesSettings& settings, const net::Uplink& uplink,
+                         const store::Picture& rows) {
   net::Netlink netlink = TRY(net::Netlink::Open());
   return net::Egress(netlink).Clear(settings.mesh.cluster_id,
-                                    {.nic = settings.egress_nic,
+                                    {.nic = uplink.nic,
                                      .floating = FloatingNetblock(settings, rows),
-                                     .publish_address = settings.publish_address});
+                                     .router = net::IsRouter(),
+                                     .publish_address = settings.publish_address,
+                                     .dns_nic = net::FindDnsNic(netlink, uplink)});
 }
 
 Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,

@@ -15,6 +15,7 @@
 #include "net/docker.h"
 #include "net/guest_door.h"
 #include "net/services_folder.h"
+#include "net/uplink.h"
 #include "net/vxlan_mesh.h"
 #include "node/base/event_loop.h"
 #include "node/base/metrics.h"
@@ -39,8 +40,6 @@ struct ServicesSettings {
   std::string dnsmasq;
   /// Shared with the container. It is in memory, so that a sick disk does not stop the networks.
   std::filesystem::path folder;
-  std::vector<IpAddress> dns_servers;
-  std::string egress_nic;
   Netblock floating_network;
   std::optional<IpAddress> publish_address = {};  ///< for the published ports of all networks
   std::vector<std::pair<std::string, std::uint16_t>> databases;  ///< hosts and ports
@@ -48,7 +47,8 @@ struct ServicesSettings {
 };
 
 /// Removes all that answers for floating addresses on this host. Thread: any (blocks).
-Result<void> ClearEgress(const ServicesSettings& settings, const store::Picture& rows);
+Result<void> ClearEgress(const ServicesSettings& settings, const net::Uplink& uplink,
+                         const store::Picture& rows);
 
 /// Whether this node should serve the networks, according to its election.
 struct Duty {
@@ -75,6 +75,7 @@ class NetworkServices {
     store::CurrentPicture& rows;
     ReadCluster cluster;
     const Templates& templates;
+    const Published<net::Uplink>& uplink;
     ServicesSettings settings;
     Metrics& metrics;
     store::EventStore& events;
@@ -149,8 +150,9 @@ class NetworkServices {
   Result<store::CurrentPicture::Rows> RowsToServe();
   Result<void> WriteRows(const store::CurrentPicture::Rows& rows, std::uint64_t term);
   using Changed = std::optional<std::set<NetworkId>>;  ///< nothing: all
-  Result<void> UpdateDescriptions(const store::Picture& rows, const Changed& changed);
-  Result<Wish> Wanted(const store::Picture& rows);
+  Result<void> UpdateDescriptions(const store::Picture& rows, const net::Uplink& uplink,
+                                  const Changed& changed);
+  Result<Wish> Wanted(const store::Picture& rows, const net::Uplink& uplink);
   /// Nothing if it is the address of a node, whose ports stay its own.
   std::optional<IpAddress> PublishAddressBeside(const net::Shield& shield,
                                                 std::set<std::string>& faults) const;
@@ -163,6 +165,7 @@ class NetworkServices {
   const ReadCluster cluster_;
   const Templates& templates_;
   store::EventStore& events_;
+  const Published<net::Uplink>& uplink_;
   const ServicesSettings settings_;
   const OnCapable on_capable_;
   Published<net::TermKey> term_key_;
@@ -176,10 +179,11 @@ class NetworkServices {
   net::ServicesFolder folder_;
   std::map<std::string, std::set<IpAddress>> database_addresses_;  ///< last known; of job_
 
-  WantedNetworks described_;                 ///< likewise
-  int mtu_ = 0;                              ///< of described_
-  store::CurrentPicture::Rows served_rows_;  ///< of described_ and of the files; null: unknown
-  std::set<std::string> faults_;             ///< of rows, as of the last pass; likewise
+  WantedNetworks described_;                  ///< likewise
+  int mtu_ = 0;                               ///< of described_
+  std::optional<net::Uplink> served_uplink_;  ///< of the files; none: this daemon wrote none
+  store::CurrentPicture::Rows served_rows_;   ///< of described_ and of the files; null: unknown
+  std::set<std::string> faults_;              ///< of rows, as of the last pass; likewise
   std::map<NetworkId, net::ServicesStatus::Network> reported_;  ///< last; likewise
 
   // As of the last pass, for the metrics.

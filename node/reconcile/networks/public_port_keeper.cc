@@ -41,6 +41,7 @@ PublicPortKeeper::PublicPortKeeper(Options options)
     : self_(std::move(options.self)),
       rows_(options.rows),
       cluster_(std::move(options.cluster)),
+      uplink_(options.uplink),
       wake_(std::move(options.wake)),
       ports_(std::move(options.ports)),
       job_(options.loop, options.workers, "public ports", /*period_ticks=*/30, [this] {
@@ -70,7 +71,7 @@ void PublicPortKeeper::Keep() {
       if (!member.self) wake_(member.name);
     }
   }
-  const auto kept = ports_.Keep(wanted);
+  const auto kept = ports_.Keep(wanted, uplink_.Read()->nic);
   std::string now;
   if (!kept && !wanted.gateways.empty())
     now = "cannot forward any public port: " + kept.error().message;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "net/public_ports.h"
+#include "net/uplink.h"
 #include "node/base/metrics.h"
 #include "node/base/periodic_job.h"
 #include "node/base/published.h"
@@ -30,6 +31,7 @@ class PublicPortKeeper {
     WorkerPool& workers;
     const store::CurrentPicture& rows;
     ReadCluster cluster;
+    const Published<net::Uplink>& uplink;
     net::PublicPorts ports;
     Metrics& metrics;
     std::function<void(const NodeId&)> wake;
@@ -53,6 +55,7 @@ class PublicPortKeeper {
   const NodeId self_;
   const store::CurrentPicture& rows_;
   const ReadCluster cluster_;
+  const Published<net::Uplink>& uplink_;
   const std::function<void(const NodeId&)> wake_;
   net::PublicPorts ports_;                       // Only the worker uses it.
   std::map<std::uint16_t, IpAddress> gateways_;  // Only the worker uses it.

@@ -82,6 +82,26 @@ class HostCheck(unittest.TestCase):
         self.assertIn("this host has the address 192.0.2.7 now", log())
         self.assertNotIn("172.17.0.1", log())
 
+    def test_the_daemon_waits_for_its_last_address_but_not_for_ever(self):
+        def start(expected, **variables):
+            self.node.log.write_text("")
+            self.node.start(wait=False, **variables)
+            wait_for(lambda: expected in self.node.tail(), 20, expected, self.node.tail)
+
+        self.addCleanup(self.node.kill)
+        self.inside("ip link add eth1 type veth peer name far1; ip link set far1 up; ip link set eth1 up; "
+                    "ip addr add 203.0.113.7/24 dev eth1")
+        self.give_address()
+        start("waiting for the database")
+        self.node.kill()
+        self.inside("ip link del eth0")
+        start("waiting for an address: this node last had 192.0.2.7")
+        self.give_address()
+        wait_for(lambda: "this host has the address 192.0.2.7 now" in self.node.tail(), 20, "it goes on", self.node.tail)
+        self.node.kill()
+        self.inside("ip link del eth0")
+        start("this host has the address 203.0.113.7 now", SF_SPEEDUP="120")
+
     def test_it_works_before_anything_is_set(self):
         verdict, text, advice = self.check("MySQL")
         self.assertEqual("FAILED", verdict)
