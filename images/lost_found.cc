@@ -48,24 +48,29 @@ std::chrono::seconds TimeUntil(double moment) {
       std::max<std::int64_t>(0, static_cast<std::int64_t>(moment) - std::time(nullptr)));
 }
 
-Result<void> WriteRecord(const fs::path& folder, const std::string& reason,
-                         std::chrono::seconds left, std::optional<double> undo_until = {}) {
-  json record = {{"reason", reason}, {"seconds_left", left.count()}};
-  if (undo_until) record["undo_until"] = *undo_until;
-  return WriteWhole(folder / kRecord, record.dump() + "\n", Readable::kByOwner,
-                    Durability::kLasting);
+// Earlier releases gave each record `seconds_left`. It is ignored, so that their entries stay, too.
+std::string RecordOf(const std::string& reason, json time = json::object()) {
+  time["reason"] = reason;
+  return time.dump() + "\n";
+}
+
+std::string RecordOfExpired(std::chrono::seconds left) {
+  return RecordOf("its deadline has passed", {{"uptime_left", left.count()}});
+}
+
+Result<void> WriteRecord(const fs::path& folder, const std::string& record) {
+  return WriteWhole(folder / kRecord, record, Readable::kByOwner, Durability::kLasting);
 }
 
 LostEntry ReadEntry(const fs::path& folder) {
   const json record = ReadObject(folder / kRecord);
-  const json left = record.value("seconds_left", json());
-  LostEntry entry{
-      .id = folder.filename(),
-      .object = folder.stem(),
-      .is_instance = IsUuid(folder.stem().string()),
-      .plate = ReadNameplate(folder / kNameplate).value_or(Nameplate()),
-      .reason = TextAt(record, "reason"),
-      .left = left.is_number() ? std::chrono::seconds(left.get<std::int64_t>()) : LostFound::kKept};
+  LostEntry entry{.id = folder.filename(),
+                  .object = folder.stem(),
+                  .is_instance = IsUuid(folder.stem().string()),
+                  .plate = ReadNameplate(folder / kNameplate).value_or(Nameplate()),
+                  .reason = TextAt(record, "reason")};
+  if (const json left = record.value("uptime_left", json()); left.is_number())
+    entry.left = std::chrono::seconds(left.get<std::int64_t>());
   if (const json until = record.value("undo_until", json()); until.is_number()) {
     entry.is_for_undo = true;
     entry.left = TimeUntil(until.get<double>());
@@ -149,12 +154,21 @@ void LostFound::PruneNameplates() const {
 
 Result<LostEntry> LostFound::AddInstance(const std::string& uuid, const std::string& reason,
                                          std::optional<double> undo_until) const {
+  return AddDisks(uuid,
+                  undo_until ? RecordOf(reason, {{"undo_until", *undo_until}}) : RecordOf(reason));
+}
+
+Result<LostEntry> LostFound::AddExpiredInstance(const std::string& uuid) const {
+  return AddDisks(uuid, RecordOfExpired(kKeptAfterDeadline));
+}
+
+Result<LostEntry> LostFound::AddDisks(const std::string& uuid, const std::string& record) const {
   const fs::path folder = storage_ / "instances" / uuid;
   TRY(MakeFolder(folder / kBases, Readable::kByOwner));
   for (const fs::path& file : ImageFilesBelow(folder)) {
     TRY(LinkIfNeeded(file, folder / kBases / file.filename()));
   }
-  return Add(folder, uuid, reason, undo_until);
+  return Add(folder, uuid, record);
 }
 
 Result<LostEntry> LostFound::AddBlob(const std::string& sha256, const std::string& reason) const {
@@ -169,14 +183,13 @@ Result<LostEntry> LostFound::AddBlob(const std::string& sha256, const std::strin
     TRY(LinkIfNeeded(blobs / base, folder / kBases / base));
     TRY(LinkIfNeeded(root_ / base / kBlobFile, folder / kBases / base));
   }
-  return Add(folder, sha256, reason);
+  return Add(folder, sha256, RecordOf(reason));
 }
 
 Result<LostEntry> LostFound::Add(const fs::path& folder, const std::string& object,
-                                 const std::string& reason,
-                                 std::optional<double> undo_until) const {
+                                 const std::string& record) const {
   TRY(MakeFolder(root_, Readable::kByOwner));
-  TRY(WriteRecord(folder, reason, undo_until ? TimeUntil(*undo_until) : kKept, undo_until));
+  TRY(WriteRecord(folder, record));
   fs::path place = root_ / object;
   int number = 1;
   for (const fs::path& other : ListFolder(root_)) {
@@ -229,11 +242,11 @@ Result<void> LostFound::HandOver(const std::string& old, const std::string& heir
   return RemoveFilesOfEntry(home);
 }
 
-std::uint64_t LostFound::BytesForUndo(const std::set<std::string>& in_use) const {
+std::uint64_t LostFound::Reclaimable(const std::set<std::string>& in_use) const {
   std::uint64_t bytes = 0;
   std::map<fs::path, std::uintmax_t> links;
   for (const LostEntry& entry : List()) {
-    if (!entry.is_for_undo) continue;
+    if (!entry.left) continue;
     for (const fs::path& file : ListFolder(root_ / entry.id)) bytes += AllocatedBytes(file);
     for (const fs::path& base : ListFolder(root_ / entry.id / kBases)) {
       std::error_code gone;
@@ -252,7 +265,7 @@ Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path&
   const fs::path partial = fs::absolute(to).concat(".partial");
   const auto write = [&]() -> Result<void> {
     TRY(File::Create(partial, Readable::kByOwner));
-    if (layers.size() > 1) return QemuImgFlatten(layers, partial, kKept, {});
+    if (layers.size() > 1) return QemuImgFlatten(layers, partial, std::chrono::days(7), {});
     std::error_code error;
     fs::copy_file(layers.front(), partial, fs::copy_options::overwrite_existing, error);
     if (!error) return {};
@@ -265,7 +278,7 @@ Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path&
 }
 
 Result<void> LostFound::Keep(const LostEntry& entry, const std::string& reason) const {
-  return WriteRecord(root_ / entry.id, reason, kKept);
+  return WriteRecord(root_ / entry.id, RecordOf(reason));
 }
 
 // The record is deleted last, so that the remains of an interrupted deletion are still listed.
@@ -278,13 +291,13 @@ Result<void> LostFound::Delete(const LostEntry& entry) const {
 
 Result<void> LostFound::Age(std::chrono::seconds elapsed) const {
   for (const LostEntry& entry : List()) {
-    if (entry.is_for_undo) continue;
-    if (entry.left > elapsed) {
-      TRY(WriteRecord(root_ / entry.id, entry.reason, entry.left - elapsed));
+    if (!entry.left || entry.is_for_undo) continue;
+    if (*entry.left > elapsed) {
+      TRY(WriteRecord(root_ / entry.id, RecordOfExpired(*entry.left - elapsed)));
       continue;
     }
     TRY(Delete(entry));
-    log::Info("deleted from lost-found after seven days id={} name={}", entry.id, entry.plate.name);
+    log::Info("disks of an expired instance deleted id={} name={}", entry.id, entry.plate.name);
   }
   return {};
 }

@@ -27,10 +27,11 @@ struct LostEntry {
   bool is_instance = false;
   Nameplate plate;
   std::string reason;
-  std::chrono::seconds left{};  ///< The entry is deleted after the daemon has run for this long.
-  std::uint64_t bytes = 0;      ///< The bases do not count.
-  /// Its owner has replaced the instance, and may undo that. The rows decide how long it stays, and
-  /// it gives way if the node needs room.
+  /// The node deletes the entry after this time, or earlier if it needs the space. Without a time,
+  /// nobody has asked for a deletion, so the entry stays until the operator deletes it.
+  std::optional<std::chrono::seconds> left = {};
+  std::uint64_t bytes = 0;  ///< The bases do not count.
+  /// Its owner has replaced the instance, and may undo that. The rows decide how long it stays.
   bool is_for_undo = false;
 };
 
@@ -41,7 +42,10 @@ struct LostEntry {
 /// Thread: any (blocks), one at a time for each object.
 class LostFound {
  public:
-  static constexpr std::chrono::seconds kKept = std::chrono::days(7);
+  /// Call Age() at this interval. It rewrites a file for each entry.
+  static constexpr std::chrono::minutes kAgePeriod{10};
+  /// The disks of an expired instance stay for a day of uptime, whenever Age() is called next.
+  static constexpr std::chrono::seconds kKeptAfterDeadline = std::chrono::days(1) + kAgePeriod;
 
   explicit LostFound(const std::filesystem::path& storage)
       : storage_(storage), root_(storage / "lost-found") {}
@@ -56,6 +60,8 @@ class LostFound {
   /// the epoch, makes it an entry for an undo.
   Result<LostEntry> AddInstance(const std::string& uuid, const std::string& reason,
                                 std::optional<double> undo_until = {}) const;
+  /// Does the same for an instance that its deadline has deleted.
+  Result<LostEntry> AddExpiredInstance(const std::string& uuid) const;
   /// Links the file of a stored blob here. The caller removes its usual name.
   Result<LostEntry> AddBlob(const std::string& sha256, const std::string& reason) const;
 
@@ -66,23 +72,24 @@ class LostFound {
   /// Makes the newest entry of instance `old` the folder of instance `heir`. It can be repeated.
   /// kNotFound if there is neither.
   Result<void> HandOver(const std::string& old, const std::string& heir) const;
-  /// Returns the room that the entries for an undo take, with the cached images that only they
+  /// Returns the space that the entries with a time take, with the cached images that only they
   /// need. Disks elsewhere need the digests `in_use`.
-  std::uint64_t BytesForUndo(const std::set<std::string>& in_use) const;
+  std::uint64_t Reclaimable(const std::set<std::string>& in_use) const;
   /// Writes a new file that refers to no other: a disk or a snapshot as qcow2, an upload as it
   /// came. `disk` counts from 0.
   Result<void> Export(const LostEntry& entry, int disk, const std::filesystem::path& to) const;
-  /// Makes an entry for an undo an ordinary one, with seven days from now.
+  /// Makes an entry for an undo one that stays.
   Result<void> Keep(const LostEntry& entry, const std::string& reason) const;
   Result<void> Delete(const LostEntry& entry) const;
-  /// Subtracts `elapsed` from the time of each entry, and deletes the entries whose time is over.
-  /// It leaves those for an undo alone.
+  /// Subtracts `elapsed` from the time of each expired instance, and deletes those whose time is
+  /// over.
   Result<void> Age(std::chrono::seconds elapsed) const;
 
  private:
   std::filesystem::path NameplatePath(const std::string& object) const;
+  Result<LostEntry> AddDisks(const std::string& uuid, const std::string& record) const;
   Result<LostEntry> Add(const std::filesystem::path& folder, const std::string& object,
-                        const std::string& reason, std::optional<double> undo_until = {}) const;
+                        const std::string& record) const;
   Result<void> MoveOut(const LostEntry& entry, const std::filesystem::path& home) const;
 
   const std::filesystem::path storage_;

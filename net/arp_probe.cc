@@ -22,14 +22,16 @@ using ArpAnswers = std::map<IpAddress, std::set<Mac>>;
 constexpr int kArpRounds = 3;
 constexpr std::chrono::milliseconds kArpRoundTime{300};
 
-ether_arp ArpProbeFor(IpAddress address, const Mac& sender) {
+ether_arp ArpProbeFor(IpAddress address, const Mac& mac, IpAddress sender) {
   ether_arp probe = {};
   probe.ea_hdr = {.ar_hrd = htons(ARPHRD_ETHER),
                   .ar_pro = htons(ETHERTYPE_IP),
                   .ar_hln = sizeof probe.arp_sha,
                   .ar_pln = sizeof probe.arp_spa,
                   .ar_op = htons(ARPOP_REQUEST)};
-  std::ranges::copy(sender, std::begin(probe.arp_sha));
+  std::ranges::copy(mac, std::begin(probe.arp_sha));
+  const std::uint32_t source = htonl(sender.value);
+  std::memcpy(std::data(probe.arp_spa), &source, sizeof source);
   const std::uint32_t target = htonl(address.value);
   std::memcpy(std::data(probe.arp_tpa), &target, sizeof target);
   return probe;
@@ -56,7 +58,8 @@ void ListenForArp(int socket, const std::set<IpAddress>& addresses, ArpAnswers& 
 
 }  // namespace
 
-Result<ArpAnswers> ProbeByArp(const Link& link, const std::set<IpAddress>& addresses) {
+Result<ArpAnswers> ProbeByArp(const Link& link, const std::set<IpAddress>& addresses,
+                              IpAddress sender) {
   // With no protocol, the socket gets no packets of other links before it is bound.
   const FileDescriptor socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   sockaddr_ll everybody = {};
@@ -71,7 +74,7 @@ Result<ArpAnswers> ProbeByArp(const Link& link, const std::set<IpAddress>& addre
   ArpAnswers answers;
   for (int round = 0; round < kArpRounds; ++round) {
     for (const IpAddress address : addresses) {
-      const ether_arp probe = ArpProbeFor(address, link.mac);
+      const ether_arp probe = ArpProbeFor(address, link.mac, sender);
       if (::sendto(socket.get(), &probe, sizeof probe, 0, to, sizeof everybody) < 0)
         return FailErrno("send an ARP probe on", link.name);
     }

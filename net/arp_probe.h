@@ -11,10 +11,12 @@
 namespace sf::net {
 
 /// Asks the hosts behind `link` for these addresses, and returns the MAC addresses that answer for
-/// each. The probes have no sender address (RFC 5227), so `link` needs none, and no cache changes.
+/// each. Without a `sender` address (RFC 5227), `link` needs none, and no cache changes. But Linux
+/// ignores such a probe for an address that it only routes.
 ///
 /// Thread: worker (blocks for about a second).
 Result<std::map<IpAddress, std::set<Mac>>> ProbeByArp(const Link& link,
-                                                      const std::set<IpAddress>& addresses);
+                                                      const std::set<IpAddress>& addresses,
+                                                      IpAddress sender = {});
 
 }  // namespace sf::net

@@ -308,7 +308,7 @@ Result<std::string> DnsmasqConf(const WantedNetwork& network, const std::string&
                        {"start", ToString(network.netblock.network())},
                        {"netmask", ToString(network.netblock.netmask())},
                        {"gateway", ToString(network.gateway)},
-                       {"nat", network.floating_gateway.has_value()},
+                       {"nat", network.floating_gateway.has_value() || network.awaits_gateway},
                        {"mtu", network.mtu - network.tunnel_overhead},
                        {"domain", network.domain.empty() ? json(false) : json(network.domain)},
                        {"has_dns_servers", !servers.empty()},
@@ -325,7 +325,8 @@ Result<std::string> DnsmasqConf(const WantedNetwork& network, const std::string&
   if (!network.netblock6) return conf;
   return *conf + "\n" +
          TRY(templates.Render("dnsmasq6.conf", {{"start", ToString(network.netblock6->network)},
-                                                {"nat", network.floating_gateway.has_value()},
+                                                {"nat", network.floating_gateway.has_value() ||
+                                                            network.awaits_gateway},
                                                 {"mtu", network.mtu - network.tunnel_overhead}}));
 }
 

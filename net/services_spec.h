@@ -105,6 +105,9 @@ struct WantedNetwork {
   /// Guests reach these blocks only as far as they are part of the internet. Unlike those of
   /// `reach_blocks`, they do not open the cluster's own addresses.
   std::vector<std::string> internet_blocks = {}, internet_blocks6 = {};
+  /// The network has no floating gateway yet, but guests already learn their router. Only the
+  /// daemon knows this.
+  bool awaits_gateway = false;
 
   /// Whether the resolver refuses all names but `reach_names`.
   bool RestrictsNames() const { return restricted && !reaches_internet; }

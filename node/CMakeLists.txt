@@ -36,6 +36,7 @@ sf_library(sf_daemon
   daemon/settings.cc
   daemon/storage_checks.cc
   daemon/storage_lock.cc
+  daemon/unclean_starts.cc
   daemon/database_identity.cc
   daemon/new_secrets.cc
   daemon/disk_probe.cc

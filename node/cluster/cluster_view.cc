@@ -51,11 +51,11 @@ NodeId NodeForImages(const ClusterView& view, const NodeId& self) {
   return other == nullptr ? self : other->name;
 }
 
-void CorrectState(NodeRecord& node, const ClusterView& view) {
+void CorrectState(NodeRecord& node, const ClusterView& view, bool row_is_stale) {
   if (node.state != "created" && node.state != "stopping") return;
   const MemberView* const member = view.Find(node.name);
   if (member == nullptr) {
-    if (node.silent_for > kMaxNodeSilence) node.state = "missing";
+    if (row_is_stale || node.silent_for > kMaxNodeSilence) node.state = "missing";
   } else if (member->state == MemberState::kLeft) {
     node.state = "stopped";
   } else if (member->state >= MemberState::kUnreachable) {

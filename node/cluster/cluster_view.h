@@ -57,7 +57,8 @@ const MemberView* FirstBuilder(const ClusterView& view);
 NodeId NodeForImages(const ClusterView& view, const NodeId& self);
 
 /// Corrects the state in a node's row with what gossip knows: a silent node is "missing", one that
-/// has left is "stopped". For nodes unknown to gossip, only their heartbeat counts.
-void CorrectState(NodeRecord& node, const ClusterView& view);
+/// has left is "stopped". For nodes unknown to gossip, only their heartbeat counts, and a stale row
+/// proves none.
+void CorrectState(NodeRecord& node, const ClusterView& view, bool row_is_stale = false);
 
 }  // namespace sf

@@ -57,13 +57,14 @@ bool IsBackupDue(const Config& config, const std::string& cluster_id) {
   return HasDatabase(config) && !Exists(TodaysPath(config, cluster_id, "daily"));
 }
 
-Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id) {
+Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id, bool prunes) {
   if (!IsBackupDue(config, cluster_id)) return {};
   Config now = config;
   RecallDatabaseHosts(now);
   const fs::path today = TodaysPath(config, cluster_id, "daily");
   TRY(CheckRoomForBackup(config, today.parent_path()));
   TRY(BackUpOnce(now, today));
+  if (!prunes) return {};
   const auto files = ListFolder(today.parent_path());
   int days = 0;
   for (auto file = files.rbegin(); file != files.rend(); ++file) {

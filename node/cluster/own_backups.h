@@ -16,7 +16,7 @@ bool IsBackupDue(const Config& config, const std::string& cluster_id);
 
 /// Makes today's backup if it is due. Then deletes all backups before the last seven daily ones,
 /// so a host that was off for a month still has them. Thread: worker.
-Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id);
+Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id, bool prunes);
 
 /// Calls store::Migrate(). If `setup` made the database, it takes a backup first, and migrates
 /// nothing if that fails.

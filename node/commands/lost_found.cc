@@ -35,7 +35,7 @@ void PrintJson(const std::vector<LostEntry>& entries) {
                    {"for_undo", entry.is_for_undo},
                    {"name", entry.plate.name},
                    {"bytes", entry.bytes},
-                   {"seconds_left", entry.left.count()},
+                   {"seconds_left", entry.left ? nlohmann::json(entry.left->count()) : nullptr},
                    {"reason", entry.reason}});
   }
   fmt::print("{}\n", all.dump(2));
@@ -46,9 +46,10 @@ void PrintTable(const std::vector<LostEntry>& entries) {
   static constexpr const char* kLine = "{:<40.40}  {:<24}  {:>8}  {:>10}  {}\n";
   fmt::print(kLine, "ID", "NAME", "MB", "HOURS LEFT", "REASON");
   for (const LostEntry& entry : entries) {
+    const std::string hours =
+        entry.left ? std::to_string(*entry.left / std::chrono::hours(1)) : "-";
     fmt::print(kLine, entry.id, entry.plate.name.empty() ? "-" : entry.plate.name,
-               (entry.bytes >> 20) + 1, std::chrono::floor<std::chrono::hours>(entry.left).count(),
-               entry.reason);
+               (entry.bytes >> 20) + 1, hours, entry.reason);
   }
 }
 

@@ -121,6 +121,7 @@ void Daemon::AddMetrics() {
 
 Result<void> Daemon::Register() {
   ram_ratio_ = TRY(RamRatio(core_.config, *core_.store));
+  TRY(core_.expiry.Begin());
   TRY(core_.store->nodes.Register(Describe()));
   return EnsureFloatingNetwork(core_.config, *core_.store);
 }
@@ -225,6 +226,8 @@ Result<void> Daemon::Run() {
   core_.certificates->Report(/*fresh=*/true);
   front_.monitor.TakeSample();
   Schedule();  // A signal may follow the first answer.
+  // Until now, a signal has simply ended the process, which is no crash.
+  log::IfFailed("noting the start", core_.unclean_starts.NoteStart());
   auto local_server = ServeLocally(core_.config, front_.api);
   front_.server.Start();
   TestPoint("daemon", "serve");
@@ -242,6 +245,8 @@ Result<void> Daemon::Run() {
   // for the running jobs.
   sd_notify(0, "STOPPING=1");
   log::Info("stopping node={}", core_.config.node_name);
+  // This comes first, because systemd kills a daemon whose last jobs take too long.
+  log::IfFailed("noting the stop", core_.unclean_starts.NoteCleanStop());
   front_.server.Stop();
   local_server.reset();
   front_.tunnels.Stop(fmt::format("node {} is stopping", core_.config.node_name));

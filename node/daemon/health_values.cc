@@ -70,6 +70,8 @@ void AddOwnReplicaFindings(health::Findings& findings) {
   if (!problem) return;
   findings.push_back({&health::kReplicaDegraded, "database replica degraded", *problem});
   if (*problem == kDesyncedProblem) findings.push_back({&health::kReplicaDesynced, *problem});
+  if (problem->starts_with(kWaitsForOthers))
+    findings.push_back({&health::kReplicaWaits, "database replica waits for the others", *problem});
 }
 
 void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings) {
@@ -136,6 +138,8 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
                         .blobs_out_of_reach = files.copies.out_of_reach(),
                         .blobs_lacking_copies = files.copies.overdue(),
                         .lost_found_entries = files.disposal.entries(),
+                        .lost_found_bytes = files.disposal.bytes(),
+                        .unclean_starts = core.unclean_starts.CountWithinDay(),
                         .findings = health::JudgeRows(*core.rows.Last())};
   if (core.certificates->server() != nullptr) {
     const Certificates::Expiry first = core.certificates->expiry();
@@ -154,6 +158,9 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
     values.findings.push_back(
         {&health::kBackupOld, "snapshots and uploads have never been backed up"});
   AddNetworkFindings(networks, values.findings);
+  if (const std::string which = networks.addresses.conflicts(); cluster.serving && !which.empty())
+    values.findings.push_back(
+        {&health::kAddressConflict, "another host answers for floating addresses", which});
   AddUpdateFindings(*core.updates.Read(), values.findings);
   if (const std::string why = front.notifier.problem(); !why.empty())
     values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});

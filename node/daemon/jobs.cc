@@ -21,6 +21,7 @@
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/instances/due_instances.h"
 #include "node/reconcile/lost_nodes.h"
+#include "node/store/expiry_pause.h"
 #include "node/store/reap.h"
 
 namespace sf {
@@ -107,6 +108,7 @@ Result<void> Daemon::Heartbeat() {
 }
 
 void Daemon::FollowRows(const store::FreshRows& rows) {
+  log::IfFailed("pausing expiry", core_.expiry.Watch(rows));
   files_job_->Wake();
   FollowKeys(rows->cluster.key_ring);
   FollowDatabaseHosts(core_.config, core_.store->database, rows->cluster.database_hosts);
@@ -114,6 +116,7 @@ void Daemon::FollowRows(const store::FreshRows& rows) {
   log::IfFailed("using TLS to the database", trusts);
   if (trusts == true) core_.store->database.Reconnect();
   if (rows->cluster.rotation != *rotation_.Read()) secrets_job_.Wake();
+  if (!core_.expiry.Allows(*rows)) return;
   const auto view = core_.view();
   for (const NodeId& node : reconcile::DeleteDue(core_.store->instances, rows, *view, core_.self)) {
     WakeNode(node);
@@ -205,7 +208,7 @@ void Daemon::ReadUsage() {
 
 Result<void> Daemon::TendFiles() {
   const auto reap_uploads = [this]() -> Result<void> {
-    if (files_.uploads.Idle().empty()) return {};
+    if (files_.uploads.Idle().empty() || !core_.expiry.Allows(*TRY(core_.rows.Known()))) return {};
     return reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads);
   };
   const auto put_back = [this]() -> Result<void> {
@@ -222,18 +225,25 @@ Result<void> Daemon::Maintain() {
   malloc_trim(0);  // Returns memory to the host that was needed only at peak times.
   const auto freed = files_.shelf.MakeRoom();
   // The other steps run only if the database is that of this cluster.
-  TRY(core_.rows.Fresh());
+  const auto rows = TRY(core_.rows.Fresh());
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
   const bool reaps = housekeeper != nullptr && housekeeper->self;
-  const auto reaped = reaps ? store::Reap(*core_.store, core_.config.event_days) : Result<void>();
-  return JoinErrors({freed, reaped, files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
+  if (core_.expiry.Allows(*rows)) {
+    return JoinErrors({freed,
+                       reaps ? store::Reap(*core_.store, core_.config.event_days) : Result<void>(),
+                       files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
+  }
+  if (!reaps) return JoinErrors({freed, BringBooksUpToDate()});
+  return JoinErrors({freed, store::ReapNames(*core_.store),
+                     store::ShortenExpiryPause(core_.store->database, kMaintenancePeriod),
+                     BringBooksUpToDate()});
 }
 
 Result<void> Daemon::BackUpDaily() {
   if (!IsBackupDue(core_.config, core_.cluster_id)) return {};
-  TRY(core_.rows.Fresh());  // The database must be that of this cluster.
-  return KeepDailyBackups(core_.config, core_.cluster_id);
+  const auto rows = TRY(core_.rows.Fresh());  // The database must be that of this cluster.
+  return KeepDailyBackups(core_.config, core_.cluster_id, /*prunes=*/core_.expiry.Allows(*rows));
 }
 
 // Makes the database and the disk agree on the files of this node.
@@ -242,11 +252,14 @@ Result<void> Daemon::BringBooksUpToDate() {
   if (now < books_due_) return {};
   // Files without a row are removed, so the rows must be those of this cluster.
   const auto rows = TRY(core_.rows.Fresh());
-  compute::SweepDomainLogs(core_.cluster_id,
-                           [&](const InstanceId& id) { return rows->instances.contains(id); });
-  TRY(JoinErrors({files_.shelf.RecordHeld(), files_.fetcher.ForgetClaims(),
-                  files_.disposal.DisposeOfBlobs(rows),
-                  reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads)}));
+  const auto delete_old_files = [&]() -> Result<void> {
+    if (!core_.expiry.Allows(*rows)) return {};
+    compute::SweepDomainLogs(core_.cluster_id,
+                             [&](const InstanceId& id) { return rows->instances.contains(id); });
+    return JoinErrors({files_.disposal.DisposeOfBlobs(rows),
+                       reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads)});
+  };
+  TRY(JoinErrors({files_.shelf.RecordHeld(), files_.fetcher.ForgetClaims(), delete_old_files()}));
   books_due_ = now + kBooksPeriod;
   return {};
 }

@@ -17,6 +17,7 @@
 #include "node/daemon/pending_updates.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
+#include "node/daemon/unclean_starts.h"
 #include "node/health/monitor.h"
 #include "node/notify/notifier.h"
 #include "node/reconcile/groups/group_keeper.h"
@@ -58,6 +59,7 @@ struct Core : Ground {
   EventLoop loop;
   Metrics metrics;
   store::CurrentPicture rows{*store, self, cluster_id, store::RecallPicture(config.storage_path)};
+  reconcile::ExpiryGuard expiry{store->database, self};
   const reconcile::JobLimits limits{.builds = config.builds_in_flight};
   /// Periodic jobs that hang on a sick disk must leave a thread for the heartbeat.
   static constexpr std::size_t kPeriodicThreads = 12;
@@ -66,6 +68,7 @@ struct Core : Ground {
   DiskProbe disk_probe{config.storage_path};
   Published<PendingUpdates> updates;
   Published<net::Uplink> uplink;              ///< `config` has only the values of the start.
+  UncleanStarts unclean_starts{config.storage_path};
   std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
@@ -106,6 +109,7 @@ struct NetworkParts {
   reconcile::MeshKeeper meshes;
   reconcile::MemberVoice voice;
   reconcile::ConnectionKeeper connections;
+  reconcile::AddressWatch addresses;
   reconcile::NetworkServices services;
 };
 

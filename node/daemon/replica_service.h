@@ -19,5 +19,7 @@ inline constexpr const char* kReplicaProblem = "/run/sf-database/problem";
 /// The text of that file while the replica is desynced.
 inline constexpr const char* kDesyncedProblem =
     "the database is desynced, because its disk is slow";
+/// The text begins like this while the replica cannot start without another one.
+inline constexpr const char* kWaitsForOthers = "the database waits: it has change ";
 
 }  // namespace sf

@@ -153,6 +153,10 @@ void Daemon::AddJobs() {
   jobs_.Every(1s, {.name = "members", .when = [this] { return networks_.voice.EndsSoon(); }},
               WithoutResult([this] { networks_.voice.Prolong(*core_.view()); }));
   jobs_.Every(1s,
+              {.name = "address probes",
+               .when = [this] { return serving_term_ != 0 && networks_.addresses.HasWork(); }},
+              [this] { return networks_.addresses.Probe(); });
+  jobs_.Every(1s,
               {.name = "power requests",
                .when = [this] { return guests_.power.HasPending(); },
                .needs_database = false},
@@ -169,9 +173,10 @@ void Daemon::AddJobs() {
               }));
   files_job_ =
       &jobs_.OnDemand({.name = "files", .key = "maintenance"}, [this] { return TendFiles(); });
-  jobs_.Every(kMaintenancePeriod, {.name = "maintenance"}, [this] { return Maintain(); });
   jobs_.Every(10s, {.name = "uplink", .needs_database = false},
               WithoutResult([this] { FollowUplink(); }));
+  jobs_.Every(kMaintenancePeriod / TestSpeedup(), {.name = "maintenance"},
+              [this] { return Maintain(); });
   // A hung guest can make this reading fail, and that is no fault of the node.
   jobs_.Every(compute::UsageHistory::kPeriod, {.name = "usage"},
               WithoutResult([this] { ReadUsage(); }));

@@ -10,8 +10,11 @@ constexpr const Condition* kConditions[] = {
     // Nodes and the database
     &kNodeDown,
     &kNodeSilent,
+    &kUncleanStarts,
     &kClockWrong,
+    &kExpiryPaused,
     &kDatabaseAway,
+    &kReplicaWaits,
     &kReplicaDesynced,
     &kDatabaseCopyMissing,
     &kReplicaDegraded,
@@ -20,6 +23,7 @@ constexpr const Condition* kConditions[] = {
     // Networks
     &kNoNetworkServices,
     &kTwoNetworkServices,
+    &kAddressConflict,
     &kMeshBroken,
     &kMeshLosesFrames,
     &kPacketLoss,

@@ -207,9 +207,30 @@ inline constexpr Condition kSystemDiskFull{
 inline constexpr Condition kFilesSetAside{
     .name = "FilesSetAside",
     .remedy =
-        "They are deleted after seven days. To list, export or delete them, run `sudo sf-node "
+        "They stay until you delete them. To list, export or delete them, run `sudo sf-node "
         "lost-found` on that node.",
     .can_wait_a_day = true};
+
+inline constexpr Condition kExpiryPaused{
+    .name = "ExpiryPaused",
+    .remedy =
+        "Check `date` on all nodes and on the database server. Deadlines, undos, uploads, events "
+        "and backups expire again when the pause ends, so move any deadline that a wrong clock has "
+        "set.",
+    .is_notice = true,
+    .is_cluster_wide = true};
+
+inline constexpr Condition kUncleanStarts{
+    .name = "UncleanStarts",
+    .remedy =
+        "`journalctl -u sf-node` there shows a crash, and `journalctl --list-boots` a power cut. "
+        "Once you know the cause, `sudo systemctl restart sf-node` resets the count."};
+
+inline constexpr Condition kAddressConflict{
+    .name = "AddressConflict",
+    .remedy =
+        "Switch off that host, or release the addresses. Run a recovery drill on another network "
+        "segment, and give each cluster on a segment its own FLOATING_NETWORK."};
 
 inline constexpr Condition kBackupMissing{
     .name = "BackupMissing",
@@ -315,9 +336,9 @@ inline constexpr Condition kClockWrong{
 inline constexpr Condition kDatabaseAway{
     .name = "DatabaseAway",
     .remedy =
-        "Instances keep running. Free disk space for the database, or start it: `sudo systemctl "
+        "Instances keep running. Start the database: `sudo systemctl "
         "start sf-database` on each machine with a replica, unless you have an external server. "
-        "`sudo sf-node database` shows the replicas.",
+        "If its disk is full, free some space. `sudo sf-node database` shows the replicas.",
     .user_remedy = kTellAdministrator,
     .hides = {&kApiErrors, &kApiSlow, &kCannotServeNetworks}};
 
@@ -328,6 +349,13 @@ inline constexpr Condition kReplicaDesynced{
         "If `sf instance usage` shows a guest that keeps the disk busy, stop it or set GUEST_IOPS. "
         "Otherwise, look for disk errors in `dmesg` there.",
     .hides = {&kReplicaDegraded}};
+
+inline constexpr Condition kReplicaWaits{
+    .name = "ReplicaWaits",
+    .remedy =
+        "Start all machines that have a replica, because any of them may have the last changes. If "
+        "one is gone for good, run `sudo sf-node database recover`.",
+    .explains = {&kReplicaDegraded}};
 
 inline constexpr Condition kMeshLosesFrames{
     .name = "MeshLosesFrames",

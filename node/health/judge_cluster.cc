@@ -108,7 +108,7 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   for (NodeRecord node : cluster.rows.nodes) {
     const Result<Report>& report = cluster.reports.at(node.name);
     const std::string& name = node.name.value;
-    CorrectState(node, cluster.members);
+    CorrectState(node, cluster.members, cluster.rows_are_stale);
     if (node.state == "missing") {
       alerts.push_back(MakeAlert(kNodeSilent, "not responding", name));
     } else if (!report) {

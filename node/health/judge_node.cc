@@ -48,7 +48,13 @@ void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, F
   }
   if (is.lost_found_entries > 0) {
     found.push_back(
-        {&kFilesSetAside, fmt::format("disks or files in lost-found: {}", is.lost_found_entries)});
+        {&kFilesSetAside, fmt::format("disks or files in lost-found: {} ({} MB)",
+                                      is.lost_found_entries, (is.lost_found_bytes >> 20) + 1)});
+  }
+  if (is.unclean_starts > thresholds::kMaxUncleanStarts) {
+    found.push_back(
+        {&kUncleanStarts, fmt::format("sf-node has crashed or lost power {} times within a day",
+                                      is.unclean_starts)});
   }
   if (is.host.max_files > 0 &&
       is.host.max_files - is.host.open_files < thresholds::kMinFreeDescriptors)

@@ -72,11 +72,24 @@ void JudgeFloatingAddresses(const store::Picture& rows, Findings& findings) {
       {&kFewFloatingAddresses, fmt::format("{} of {} floating addresses are in use", used, all)});
 }
 
+void JudgeExpiry(const store::Picture& rows, Findings& findings) {
+  const auto seconds = ToNumber<std::int64_t>(rows.cluster.expiry_pause);
+  if (!seconds) return;
+  const auto hours = std::chrono::ceil<std::chrono::hours>(std::chrono::seconds(*seconds)).count();
+  findings.push_back(
+      {&kExpiryPaused,
+       hours > 1 ? fmt::format("nothing is deleted for its age for {} more hours, because a clock "
+                               "was far off, or the cluster was down for over a day",
+                               hours)
+                 : "nothing is deleted for its age at present, because a clock is or was wrong"});
+}
+
 }  // namespace
 
 Findings JudgeRows(const store::Picture& rows) {
   Findings findings;
   JudgeBackups(rows, findings);
+  JudgeExpiry(rows, findings);
   JudgeIpv4OnlySite(rows, findings);
   JudgeFloatingAddresses(rows, findings);
   return findings;

@@ -25,5 +25,6 @@ inline constexpr double kMaxCpuWaitShare = 0.1;
 /// A change waits for about a dozen writes.
 inline constexpr std::chrono::milliseconds kMaxWriteLatency{250};
 inline constexpr double kMinFreeDescriptors = 16;
+inline constexpr std::uint64_t kMaxUncleanStarts = 2;  ///< within a day
 
 }  // namespace sf::health::thresholds

@@ -57,6 +57,8 @@ struct Values {
   std::uint64_t blobs_out_of_reach = 0;
   std::uint64_t blobs_lacking_copies = 0;
   std::uint64_t lost_found_entries = 0;
+  std::uint64_t lost_found_bytes = 0;
+  std::uint64_t unclean_starts = 0;  ///< within the last day
   /// It is set only with HTTPS.
   std::optional<std::chrono::system_clock::time_point> certificate_expires = {};
   std::string expiring_certificate = {};  ///< which one that is; empty: the node's own

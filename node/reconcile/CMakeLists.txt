@@ -7,6 +7,7 @@ sf_library(sf_reconcile
   agents/boot_watch.cc
   disposal.cc
   disposal_undo.cc
+  expiry_guard.cc
   groups/group_keeper.cc
   groups/group_plan.cc
   images/blob_copier.cc
@@ -23,6 +24,7 @@ sf_library(sf_reconcile
   instances/stop_timer.cc
   job_places.cc
   lost_nodes.cc
+  networks/address_watch.cc
   networks/lan_watch.cc
   networks/mesh_encryption.cc
   networks/mesh_keeper.cc

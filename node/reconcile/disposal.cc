@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "compute/instance_files.h"
 #include "images/qcow2.h"
@@ -59,11 +60,13 @@ bool IsStillAskedFor(const store::FreshRows& rows, const InstanceId& id, Ending 
 }  // namespace
 
 Disposal::Disposal(NodeId self, const fs::path& storage, store::Store& store,
-                   store::CurrentPicture& rows, images::BlobFiles& blobs, Metrics& metrics)
+                   store::CurrentPicture& rows, const ExpiryGuard& expiry, images::BlobFiles& blobs,
+                   Metrics& metrics)
     : self_(std::move(self)),
       storage_(storage),
       store_(store),
       rows_(rows),
+      expiry_(expiry),
       blobs_(blobs),
       lost_found_(storage) {
   metrics.Gauge("shakenfist_lost_found_entries",
@@ -92,7 +95,12 @@ Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId
     case store::SnapshotDebt::kNone: break;
   }
   switch (ending) {
-    case Ending::kOwnersWish:
+    case Ending::kOwnersWish: {
+      if (!TRY(store_.instances.KeepsDisks(id))) return DiskFate(id, "");
+      DiskFate fate(id, "its deadline has passed");
+      fate.has_expired_ = true;
+      return fate;
+    }
     case Ending::kFirstBuildFailed: return DiskFate(id, "");
     case Ending::kBuiltAnew: return DiskFate(id, "its row asked for new disks");
     case Ending::kSuccessorFailed: return DiskFate(id, kNoSuccessorReason);
@@ -126,6 +134,16 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
   if (!fate.is_set_aside()) return RemoveAll(folder);
   for (const fs::path& file : ListFolder(folder)) {
     if (compute::InstanceFiles::IsCopy(file)) TRY(RemoveAll(file));
+  }
+  if (fate.has_expired_) {
+    TRY(lost_found_.AddExpiredInstance(fate.instance_.value));
+    (void)store_.events.Add(
+        {.object_type = "instance",
+         .object = fate.instance_.value,
+         .message = fmt::format(
+             "its disks stay in lost-found on node {} for a day, unless it needs the space",
+             self_)});
+    return {};
   }
   const LostEntry entry =
       TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_, fate.undo_until_));
@@ -167,13 +185,18 @@ Result<void> Disposal::RecordLostDisks() {
   std::map<NamespaceId, std::uint64_t> bytes;
   for (const LostEntry& entry : lost_found_.List()) {
     const NamespaceId owner(entry.plate.name.substr(0, entry.plate.name.find('/')));
-    if (entry.is_instance && !entry.is_for_undo)
-      bytes[owner] += (entry.bytes / kGigabyte + 1) * kGigabyte;
+    if (entry.is_instance && !entry.left) bytes[owner] += (entry.bytes / kGigabyte + 1) * kGigabyte;
   }
   if (bytes == recorded_) return {};
   TRY(store::RecordLostDisks(store_.database, self_, bytes));
   recorded_ = std::move(bytes);
   return {};
+}
+
+Result<void> Disposal::Age(std::chrono::seconds elapsed) {
+  uncounted_ += elapsed;
+  if (uncounted_ < images::LostFound::kAgePeriod) return {};
+  return lost_found_.Age(std::exchange(uncounted_, {}));
 }
 
 Disposal::Aside Disposal::SetAside() {
@@ -183,12 +206,10 @@ Disposal::Aside Disposal::SetAside() {
   std::uint64_t bytes = 0;
   for (const LostEntry& entry : entries) {
     if (entry.is_instance) instances.all.emplace(entry.object);
-    if (entry.is_for_undo) {
-      instances.for_undo.emplace(entry.object);
-    } else {
-      ++count;
-      bytes += entry.bytes;
-    }
+    if (entry.is_for_undo) instances.for_undo.emplace(entry.object);
+    if (entry.left) continue;
+    ++count;
+    bytes += entry.bytes;
   }
   entries_ = count;
   bytes_ = bytes;

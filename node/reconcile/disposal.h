@@ -14,6 +14,7 @@
 #include "images/lost_found.h"
 #include "images/upload_files.h"
 #include "node/base/metrics.h"
+#include "node/reconcile/expiry_guard.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/images/upload_store.h"
 #include "node/store/store.h"
@@ -44,18 +45,21 @@ class DiskFate {
   InstanceId instance_;
   std::string reason_;  ///< It says why they are set aside. If it is empty, they are deleted.
   std::optional<double> undo_until_;  ///< It is set if they stay only for an undo.
+  bool has_expired_ = false;          ///< They stay for a day, in case a clock is wrong.
 };
 
 /// Only this class removes disks, uploads and snapshots from the cluster. They are deleted only at
 /// their owner's wish and after all accepted snapshots are done, or if their first build failed. In
 /// all other cases they are set aside in lost-found, and return if their row does. The disks
-/// of a replaced instance wait there, too, for as long as a row offers them for an undo.
+/// of a replaced instance wait there, too, for as long as a row offers them for an undo, and those
+/// of an expired instance for a day.
 ///
 /// Thread: worker, one job per instance at a time.
 class Disposal {
  public:
   Disposal(NodeId self, const std::filesystem::path& storage, store::Store& store,
-           store::CurrentPicture& rows, images::BlobFiles& blobs, Metrics& metrics);
+           store::CurrentPicture& rows, const ExpiryGuard& expiry, images::BlobFiles& blobs,
+           Metrics& metrics);
 
   /// Returns whether the instance has a folder that a guest has used.
   bool IsUsed(const InstanceId& id) const;
@@ -84,12 +88,13 @@ class Disposal {
   /// Withdraws the offer of `old` if its time is over or its disks are gone, and deletes the disks
   /// if they were kept only for that. kNotReady if the rows still want them.
   Result<void> EndUndo(const InstanceId& old);
-  /// Deletes disks that are kept for an undo, the oldest first, while `needs_room` says so.
-  Result<void> EvictUndoDisks(const store::FreshRows& rows,
-                              const std::function<Result<bool>()>& needs_room);
-  /// See LostFound::BytesForUndo().
-  std::uint64_t BytesForUndo(const std::set<std::string>& in_use) const {
-    return lost_found_.BytesForUndo(in_use);
+  /// Deletes disks that are kept for an undo or after a deadline, those with the least time first,
+  /// while `needs_room` says so.
+  Result<void> EvictDisks(const store::FreshRows& rows,
+                          const std::function<Result<bool>()>& needs_room);
+  /// See LostFound::Reclaimable().
+  std::uint64_t Reclaimable(const std::set<std::string>& in_use) const {
+    return lost_found_.Reclaimable(in_use);
   }
 
   /// Notes the name on the disk, because the row may be gone when somebody looks for the files. If
@@ -104,11 +109,13 @@ class Disposal {
 
   /// Tells the database how much each namespace has in lost-found, if that has changed.
   Result<void> RecordLostDisks();
-  Result<void> Age(std::chrono::seconds elapsed) const { return lost_found_.Age(elapsed); }
+  /// Counts this uptime against the disks of expired instances. Only one job may call it.
+  Result<void> Age(std::chrono::seconds elapsed);
 
-  /// Returns the number of entries in lost-found, without those for an undo. Any thread may call
-  /// it.
+  /// The entries in lost-found that wait for the operator, and their size. Any thread may call
+  /// these.
   std::uint64_t entries() const { return entries_; }
+  std::uint64_t bytes() const { return bytes_; }
 
  private:
   Result<DiskFate> DecideWithoutRow(const store::FreshRows& rows, const InstanceId& id) const;
@@ -120,15 +127,17 @@ class Disposal {
   const std::filesystem::path storage_;
   store::Store& store_;
   store::CurrentPicture& rows_;
+  const ExpiryGuard& expiry_;
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
   mutable std::mutex naming_;  ///< Several jobs note names, and would share a partial file.
   std::mutex undoing_;         ///< Several jobs may need room, and would delete the same entry.
   std::mutex recording_;       ///< It guards recorded_.
   std::optional<std::map<NamespaceId, std::uint64_t>> recorded_;
-  std::set<std::string> unnamed_;  ///< blobs that may lack a nameplate
-  bool lists_blobs_ = true;        ///< whether the next NoteNames() looks at all blobs
-  Count entries_ = 0;              ///< SetAside() updates this and bytes_.
+  std::set<std::string> unnamed_;     ///< blobs that may lack a nameplate
+  bool lists_blobs_ = true;           ///< whether the next NoteNames() looks at all blobs
+  std::chrono::seconds uncounted_{};  ///< See Age().
+  Count entries_ = 0;                 ///< SetAside() updates this and bytes_.
   Count bytes_ = 0;
 };
 

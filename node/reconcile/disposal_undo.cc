@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// These functions of Disposal end the stay of disks that were kept for an undo.
+// These functions of Disposal end the stay of disks that were kept for a limited time.
 #include <algorithm>
 
 #include "node/base/file.h"
@@ -15,11 +15,11 @@ Result<void> Disposal::HandOver(const Instance& heir) {
 }
 
 Result<void> Disposal::EndUndo(const InstanceId& old) {
-  TRY(rows_.Fresh());  // The database of another cluster would want no disks.
+  const auto rows = TRY(rows_.Fresh());  // The database of another cluster would want no disks.
   const std::lock_guard lock(undoing_);
   auto entries = lost_found_.List();
   std::erase_if(entries, [&](const images::LostEntry& entry) { return entry.object != old.value; });
-  TRY(store_.undos.WithdrawExpired());
+  if (expiry_.Allows(*rows)) TRY(store_.undos.WithdrawExpired());
   if (entries.empty() && !Exists(storage_ / "instances" / old.value))
     return store_.undos.Withdraw(old, fmt::format("node {} no longer has the old disks", self_));
   if (TRY(store_.undos.AreDisksWanted(old)))
@@ -35,20 +35,23 @@ Result<void> Disposal::EndUndo(const InstanceId& old) {
   return was_wished ? Result<void>() : RecordLostDisks();
 }
 
-Result<void> Disposal::EvictUndoDisks(const store::FreshRows& /*rows*/,
-                                      const std::function<Result<bool>()>& needs_room) {
+Result<void> Disposal::EvictDisks(const store::FreshRows& /*rows*/,
+                                  const std::function<Result<bool>()>& needs_room) {
   const std::lock_guard lock(undoing_);
   auto entries = lost_found_.List();
   std::ranges::stable_sort(entries, {}, &images::LostEntry::left);
   for (const images::LostEntry& entry : entries) {
-    if (!entry.is_for_undo) continue;
+    if (!entry.left) continue;
     if (!TRY(needs_room())) break;
-    const InstanceId old(entry.object);
-    TRY(store_.undos.Withdraw(old, fmt::format("node {} needed the room of the old disks", self_)));
-    if (TRY(store_.undos.AreDisksWanted(old))) continue;                  // An undo came first.
-    if (!TRY(store::HasTombstone(store_.database, old.value))) continue;  // EndUndo() keeps them.
+    if (entry.is_for_undo) {
+      const InstanceId old(entry.object);
+      TRY(store_.undos.Withdraw(old,
+                                fmt::format("node {} needed the room of the old disks", self_)));
+      if (TRY(store_.undos.AreDisksWanted(old))) continue;                  // An undo came first.
+      if (!TRY(store::HasTombstone(store_.database, old.value))) continue;  // EndUndo() keeps them.
+    }
     TRY(lost_found_.Delete(entry));
-    log::Info("disks for an undo evicted id={} name={} bytes={}", entry.id, entry.plate.name,
+    log::Info("disks evicted from lost-found id={} name={} bytes={}", entry.id, entry.plate.name,
               entry.bytes);
   }
   return {};

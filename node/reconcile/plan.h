@@ -30,7 +30,7 @@ struct Desired {
   NodeId self = {};
   /// Instances on any node are offered these predecessors, whose disks this node should have.
   std::vector<UndoOffer> undos = {};
-  double now = 0;  ///< by the database's clock
+  double now = 0;  ///< by the database's clock; 0 while nothing may expire
 };
 
 /// A domain in libvirt.

@@ -97,6 +97,7 @@ Reconciler::Reconciler(Options options)
       workers_(options.workers),
       store_(options.store),
       rows_(options.rows),
+      expiry_(options.expiry),
       hypervisor_(options.hypervisor),
       cache_(options.cache),
       builder_(options.builder),
@@ -156,7 +157,7 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   desired.instances = store::Records(rows.List({.node = settings_.self}));
   desired.snapshots = rows.tasks.snapshots;
   desired.self = settings_.self;
-  desired.now = rows.as_of;
+  desired.now = expiry_.Allows(rows) ? rows.as_of : 0;
   for (const auto& [id, instance] : rows.instances) {
     if (!instance->spec.replaces.empty() && !instance->was_built())
       desired.successors.push_back(*instance);

@@ -61,6 +61,7 @@ class Reconciler {
     WorkerPool& workers;
     store::Store& store;
     store::CurrentPicture& rows;
+    const ExpiryGuard& expiry;
     compute::Hypervisor& hypervisor;
     images::ImageCache& cache;
     InstanceBuilder& builder;
@@ -139,6 +140,7 @@ class Reconciler {
   WorkerPool& workers_;
   store::Store& store_;
   store::CurrentPicture& rows_;
+  const ExpiryGuard& expiry_;
   compute::Hypervisor& hypervisor_;
   images::ImageCache& cache_;
   InstanceBuilder& builder_;

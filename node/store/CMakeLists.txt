@@ -22,6 +22,7 @@ sf_library(sf_store
   database_move.cc
   dump.cc
   event_store.cc
+  expiry_pause.cc
   key_ranges.cc
   groups/group_store.cc
   images/artifact_access.cc

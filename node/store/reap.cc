@@ -28,6 +28,12 @@ struct BatchedStep {
 
 }  // namespace
 
+Result<void> ReapNames(Store& store) {
+  TRY(store.groups.Reap());
+  TRY(store.namespaces.Reap(kDeletedNamespaceAge));
+  return {};
+}
+
 Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
   const auto deadline = std::chrono::steady_clock::now() + budget;
   Result<void> all;
@@ -36,7 +42,6 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
   };
   note("reaping snapshots", store.snapshots.Reap(kDeletedAge));
   note("ending undos", store.undos.WithdrawExpired());
-  note("reaping groups", store.groups.Reap());
   std::vector<BatchedStep> steps = {
       {"reaping agent operations", [&](int limit) { return store.agent_operations.Reap(limit); }},
       {"reaping inline files",
@@ -60,7 +65,7 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
       if (count && *count >= step.limit) steps.push_back(std::move(step));
     }
   } while (!steps.empty() && std::chrono::steady_clock::now() < deadline);
-  note("reaping namespaces", store.namespaces.Reap(kDeletedNamespaceAge));
+  note("freeing names", ReapNames(store));
   note("trimming events", store.events.Trim(kEventsOfNamespace));
   return all;
 }

@@ -15,4 +15,8 @@ namespace sf::store {
 Result<void> Reap(Store& store, int event_days,
                   std::chrono::seconds budget = std::chrono::seconds(15));
 
+/// Does only the part of Reap() that loses nothing if a clock is wrong: it removes the rows of
+/// deleted groups and namespaces.
+Result<void> ReapNames(Store& store);
+
 }  // namespace sf::store

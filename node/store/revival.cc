@@ -68,6 +68,7 @@ Result<bool> HasTables(Database& database) {
 Result<std::size_t> ForgetMachines(Store& store) {
   Database& database = store.database;
   TRY(database.Transaction<void>(ForgetSettings));
+  TRY(store.cluster.Set(kHeldAddresses, kAllAddresses));
   for (const char* const statement : kForgetStatements) TRY(database.Execute(statement));
   for (const Row& row : TRY(database.Query("SELECT DISTINCT instance_uuid FROM snapshots")))
     TRY(store.snapshots.Fail(InstanceId(row.Text(0)), "its node was lost"));

@@ -12,8 +12,7 @@ namespace sf::store {
 
 /// Ends the sentence that tells an owner what becomes of disks that are not deleted.
 inline constexpr const char* kGoToLostFound =
-    "go to lost-found, from where an administrator can export them for seven days";
-inline constexpr int kSecondsInLostFound = 7 * 86400;
+    "go to lost-found, from where an administrator can export them";
 
 /// Records that an instance, a stored blob or a key, by UUID, SHA-256 or nonce, has ended at its
 /// owner's wish.

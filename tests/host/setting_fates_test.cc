@@ -42,6 +42,8 @@ constexpr Fates kFates[] = {{"architecture", kBackup, kBackup, kBackup, kBackup}
                             {"rotation", kPresent, kNone, kNone, kNone},
                             {"token_secret_spare", kPresent, kNone, kNone, kNone},
                             {"authority_spare", kPresent, kNone, kNone, kNone},
+                            {"expiry_pause", kPresent, kNone, kNone, kNone},
+                            {"held_addresses", kPresent, kNone, kNone, kNone},
                             {"database_hosts", kPresent, kPresent, kNone, kNone},
                             {"database_clients", kPresent, kPresent, kNone, kNone},
                             {"database_authority", kPresent, kPresent, kNone, kNone},
@@ -151,7 +153,9 @@ TEST_CASE("Settings: each has its fate in a restore and in a recovery", "[host]"
   }
   SECTION("in a recovery") {
     bed.Recover(saved);
-    CHECK(bed.Settings() == ExpectedSettings(&Fates::in_recovery));
+    SettingValues expected = ExpectedSettings(&Fates::in_recovery);
+    expected["held_addresses"] = "all";
+    CHECK(bed.Settings() == expected);
   }
 }
 

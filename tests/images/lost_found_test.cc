@@ -23,11 +23,22 @@ struct LostScene {
   LostFound lost_found{storage.path()};
 };
 
-TEST_CASE_METHOD(LostScene, "LostFound: an entry lasts for seven days of running time") {
-  SetAside();
-  REQUIRE(lost_found.Age(167h));
-  CHECK(LostFound(storage.path()).List().at(0).left == 1h);
-  REQUIRE(lost_found.Age(1h));
+TEST_CASE_METHOD(LostScene,
+                 "LostFound: an entry stays, even if an earlier release gave it a time") {
+  const auto record = storage / "lost-found" / SetAside().id / "lost.json";
+  if (GENERATE(false, true)) test::WriteFile(record, R"({"reason":"old","seconds_left":60})");
+  REQUIRE(lost_found.Age(std::chrono::days(400)));
+  CHECK_FALSE(lost_found.List().at(0).left);
+  CHECK(lost_found.Reclaimable({}) == 0);
+}
+
+TEST_CASE_METHOD(LostScene, "LostFound: an expired instance lasts for a day of uptime") {
+  REQUIRE(lost_found.PutBack(SetAside()));
+  REQUIRE(lost_found.AddExpiredInstance(kUuid));
+  REQUIRE(lost_found.Age(24h));
+  CHECK(LostFound(storage.path()).List().at(0).left == LostFound::kAgePeriod);
+  CHECK(lost_found.Reclaimable({}) > 0);
+  REQUIRE(lost_found.Age(LostFound::kAgePeriod));
   CHECK(test::FilesBelow(storage.path()).empty());
 }
 
@@ -41,21 +52,21 @@ TEST_CASE_METHOD(LostScene, "LostFound: the newest entry of an instance comes la
   CHECK(third.object == kUuid);
 }
 
-TEST_CASE_METHOD(LostScene, "LostFound: a damaged record does not shorten the time") {
+TEST_CASE_METHOD(LostScene, "LostFound: a damaged record deletes nothing") {
   test::WriteFile(storage / "lost-found" / SetAside().id / "lost.json", "{");
-  CHECK(lost_found.List().at(0).left == LostFound::kKept);
+  CHECK_FALSE(lost_found.List().at(0).left);
 }
 
 TEST_CASE_METHOD(LostScene, "LostFound: an entry for an undo does not age, and is handed over") {
   constexpr const char* kHeir = "22222222-2222-4222-8222-222222222222";
   CHECK(lost_found.HandOver(kUuid, kHeir).error().code == Code::kNotFound);
   const LostEntry plain = SetAside();
-  CHECK(lost_found.BytesForUndo({}) == 0);
+  CHECK(lost_found.Reclaimable({}) == 0);
   REQUIRE(lost_found.PutBack(plain));
   REQUIRE(lost_found.AddInstance(kUuid, "a reason", /*undo_until=*/1));
   REQUIRE(lost_found.Age(200h));
   CHECK(lost_found.List().at(0).is_for_undo);
-  CHECK(lost_found.BytesForUndo({}) > 0);
+  CHECK(lost_found.Reclaimable({}) > 0);
   for (int attempt = 0; attempt < 2; ++attempt) REQUIRE(lost_found.HandOver(kUuid, kHeir));
   CHECK(lost_found.List().empty());
   CHECK(ListFolder(storage / "instances" / kHeir).size() == 1);

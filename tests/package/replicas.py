@@ -92,6 +92,12 @@ def cut_power(*machines: MachineWithDisk) -> None:
     boot(*machines)
 
 
+def is_well(machine: Machine) -> bool:
+    """The status may still report the power cuts that the test has caused."""
+    problems = status_of(machine)
+    return problems is not None and problems.keys() <= {"UncleanStarts"}
+
+
 def status_of(machine: Machine, kind: str = "problems") -> dict[str, str] | None:
     """Returns the causes and the remedy of each problem or notice, or None without a response."""
     code, text = request(machine, "GET", "/status")
@@ -171,7 +177,7 @@ class Cluster:
         self.wait(lambda: re.search(pattern, "\n".join((status_of(node) or {}).values())), f"the status says {pattern}")
 
     def works(self) -> bool:
-        return all(is_synced(node) and self.ledger.change(node) and status_of(node) == {} for node in self.machines)
+        return all(is_synced(node) and self.ledger.change(node) and is_well(node) for node in self.machines)
 
     @contextlib.contextmanager
     def in_use(self) -> Iterator[None]:

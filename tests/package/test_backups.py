@@ -55,14 +55,19 @@ def test_only_a_success_ends_the_problem_of_a_late_backup(site: list[Machine]) -
 
 def test_a_drill_gets_the_nightly_snapshot_from_restic_and_sends_nothing(site: list[Machine]) -> None:
     real, drill = site
+    does("a network has a floating gateway", real, f"{ANN} network create front 10.0.0.0/24")
     does("there is a repository", real, CREATE)
     does("the backup runs with both recipes", real, """mkdir /etc/systemd/system/sf-backup.service.d; cat >$_/my.conf
         systemctl daemon-reload; systemctl start sf-backup || ! journalctl -u sf-backup""", typed=SNAPSHOTS + COPY)
     comes("the service sends its heartbeat", real, "journalctl -u monitor | grep GET")
     shutil.copytree(real.disk / "vault", drill.disk / "vault")
-    real.cut_power()
     does("another machine fetches the copy", drill, FETCH)
     said = does("and recovers the cluster", drill, "sf-node setup --yes --from /mnt/backup/shakenfist")
     check("it mentions the notifications", "Notifications are not restored" in said, said)
     does("which are off", drill, "sf-node notify | grep 'are off'")
+    comes("the drill leaves the address to production", drill,
+          "sf status | grep 'another host answers.*not used here' && test -z \"$(ip neighbour show proxy)\"")
+    does("which notices nothing", real, "ip neighbour show proxy | grep . && ! sf status | grep 'another host'")
+    real.cut_power()
+    comes("until that is off", drill, "ip neighbour show proxy | grep . && ! sf status | grep 'another host'", 120)
     does("the instance returns from its snapshot", drill, f"{ANN} instance restore box --yes")

@@ -19,8 +19,9 @@ import pytest
 from acknowledged import WORKS, User
 from disks import MachineWithDisk
 from machines import cgroups, comes, does, have_equal_copies, token_in
-from replicas import Cluster, NewCluster, cut_power, galera, has_logged, is_synced, status_of, unwatched
+from replicas import Cluster, NewCluster, cut_power, galera, has_logged, is_synced, is_well, status_of, unwatched
 from sick_faults import full_disk, repeated, slow_disk
+from support.cluster import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 SEED = int(os.environ.get("SF_SEED", "1"))
@@ -135,7 +136,7 @@ def test_setup_and_join_are_completed_by_repeating_them(new_machines: NewMachine
     cut_until_complete(second, join)
     comes("so does the second one", second, "sf namespace create second")
     comes("it has a replica", second, "[ $(sf-node database | grep -c ' ready ') = 2 ]")
-    comes("the cluster has no problem", second, "sf status")
+    wait_for(lambda: is_well(second), 60, "the cluster has no problem", lambda: str(status_of(second)))
     assert have_equal_copies(machines)
 
 

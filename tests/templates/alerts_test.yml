@@ -539,6 +539,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="ShakenFistLanFiltered"}', value: 1}
 
+  - name: crashes, a pause of expiry, an address conflict and a waiting replica
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="UncleanStarts"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n2", name="UncleanStarts"}', values: '0x10'}
+      - {series: 'shakenfist_condition{instance="n1", name="ExpiryPaused"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n2", name="ExpiryPaused"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n1", name="AddressConflict"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n1", name="ReplicaWaits"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistUncleanStarts"}', value: 1}
+          - {labels: '{alertname="ShakenFistExpiryPaused"}', value: 1}
+          - {labels: '{alertname="ShakenFistAddressConflict"}', value: 1}
+          - {labels: '{alertname="ShakenFistReplicaWaits"}', value: 1}
+
   - name: a job waits for a member of a group
     interval: 30s
     input_series:

@@ -28,7 +28,7 @@ Result<std::vector<NodeView>> List(Context& api, const Call& call) {
   std::vector<NodeView> list;
   const auto rows = api.rows.Read(store::Heartbeats::kNeeded).picture;
   for (NodeRecord node : rows->nodes) {
-    CorrectState(node, *cluster);
+    CorrectState(node, *cluster, call.rows.stale);
     list.push_back(View(node, *cluster, call.rows.picture->cluster));
   }
   return list;
@@ -59,7 +59,7 @@ Result<NodeRecord> Find(Context& api, const Call& call) {
 Result<NodeView> Show(Context& api, const Call& call) {
   const auto cluster = api.cluster();
   NodeRecord node = TRY(Find(api, call));
-  CorrectState(node, *cluster);
+  CorrectState(node, *cluster, call.rows.stale);
   return View(node, *cluster, call.rows.picture->cluster);
 }
 

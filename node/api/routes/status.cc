@@ -67,7 +67,7 @@ StatusView ShowCluster(Context& api, const Call& call) {
   std::vector<NodeStatus>& nodes = status.nodes.emplace();
   for (NodeRecord node : rows->nodes) {
     if (are_recalled && reports.at(node.name)) node.state = "created";
-    CorrectState(node, *cluster);
+    CorrectState(node, *cluster, call.rows.stale);
     nodes.push_back({View(node, *cluster, rows->cluster),
                      reports.at(node.name).value_or(health::Report()).figures});
   }

@@ -27,6 +27,7 @@
 #include "node/commands/backup/retention.h"
 #include "node/commands/backup/space_maker.h"
 #include "node/daemon/settings.h"
+#include "node/store/expiry_pause.h"
 #include "node/store/store.h"
 
 namespace sf {
@@ -162,7 +163,8 @@ void PrintStalestSnapshot(const BackupContents& backup) {
 
 /// Checks the databases of all backups, and deletes the backups that have expired.
 Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& request,
-                           const BackupContents& newest, const DamagedFiles& damaged) {
+                           const BackupContents& newest, const DamagedFiles& damaged,
+                           bool may_expire) {
   const bool prunes = request.prune || request.keep_days;
   if (!prunes && request.verify != VerifyScope::kAll) return {};
   const BackupCatalog catalog = folder.ReadCatalog();
@@ -174,7 +176,7 @@ Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& reques
   if (!prunes) return {};
   const auto is_expired = [&](const BackupContents& backup) {
     if (!request.keep_days) return IsBackupOfRun(backup.path) && backup.path != newest.path;
-    return HasExpired(backup, newest.taken_at, *request.keep_days);
+    return may_expire && HasExpired(backup, newest.taken_at, *request.keep_days);
   };
   const auto is_intact = [&](const Blob& blob) { return IsIntact(folder, damaged, blob); };
   const Retention kept = PlanRetention(catalog.backups, newest.instances, is_expired, is_intact);
@@ -223,7 +225,10 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   if (request.verify == VerifyScope::kAll)
     fmt::print("Files verified: {} ({} damaged).\n", folder.Files().size(), damaged.size());
 
-  SpaceMaker space(folder, damaged, request.keep_days);
+  const bool may_expire = request.keep_days && TRY(store::MayExpire(store.database));
+  if (request.keep_days && !may_expire)
+    fmt::print("No backup expires in this run, because a clock may be wrong.\n");
+  SpaceMaker space(folder, damaged, may_expire ? request.keep_days : std::nullopt);
   const BackupHead head =
       TRY(space.Run([&] { return TakeBackup(config, folder.Unfinished()); })).head;
   WarnIfNotPrivate(folder.Unfinished());
@@ -247,7 +252,7 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
                 request.prune || request.keep_days ? ", so nothing was pruned" : "");
   }
   TRY(store.cluster.Set(store::kSavedAt, std::to_string(backup.taken_at)));
-  TRY(CheckAndPrune(folder, request, backup, damaged));
+  TRY(CheckAndPrune(folder, request, backup, damaged, may_expire));
   return SaveOutcome{backup.taken_at, CheckNoDamageIsLeft(damaged)};
 }
 

@@ -178,8 +178,9 @@ Result<DatabaseStart> AwaitOthers(const LocalCopy& copy, const DatabasePosition&
       if (!peers.empty() || !CheckReplicaDisk(copy.folder, kStartBytes)) why = WhyNotStart(copy);
       if (why.empty()) return DatabaseStart::kBegin;
     } else {
-      why = fmt::format("it has change {}; {}", position.change,
-                        DescribeWait(copy.ip, position, peers));
+      ReportProblem(fmt::format("{}{}; {}", kWaitsForOthers, position.change,
+                                DescribeWait(copy.ip, position, peers)));
+      continue;
     }
     ReportProblem("the database waits: " + why);
   }

@@ -41,6 +41,25 @@ groups:
             systemd-timesyncd there, and make sure that it reaches a time server."
           row: "a node's clock is wrong"
 
+      - alert: ShakenFistExpiryPaused
+        expr: max(shakenfist_condition{name="ExpiryPaused"}) == 1
+        for: 5m
+        labels: {severity: notice}
+        annotations:
+          summary: "nothing is deleted for its age, because a clock is or was wrong"
+          description: "Check `date` on all nodes and on the database server. Move any deadline that a wrong clock
+            has set."
+          row: "a clock is far off, or jumps ahead"
+
+      - alert: ShakenFistUncleanStarts
+        expr: shakenfist_condition{name="UncleanStarts"} == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "sf-node on {{ $labels.instance }} keeps crashing or losing power"
+          description: "See `journalctl -u sf-node` and `journalctl --list-boots` there. A restart of sf-node resets
+            the count."
+          row: "a node keeps crashing or losing power"
+
       - alert: ShakenFistNoNetworkServices
         expr: sum(shakenfist_network_services_serving) == 0
         for: 1m
@@ -60,6 +79,15 @@ groups:
           description: "The nodes do not hear each other. `sf-node members` shows which peers each node
             sees; fix the network between them."
           row: "the network node is cut off from the others and from the database"
+
+      - alert: ShakenFistAddressConflict
+        expr: shakenfist_condition{name="AddressConflict"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "another host answers for floating addresses"
+          description: "`sf status` names the addresses and the host. Switch it off, or release the addresses."
+          row: "another host answers for a floating address"
 
       - alert: ShakenFistDatabaseAway
         expr: shakenfist_database_up == 0 or shakenfist_database_writable == 0
@@ -289,8 +317,18 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the database replica on {{ $labels.instance }} is degraded"
-          description: "Its disk is full or slow, or it waits for another replica. `sf status` says which."
+          description: "Its disk is full or slow, or it cannot join the others. `sf status` says which."
           row: "a database replica cannot catch up"
+
+      - alert: ShakenFistReplicaWaits
+        expr: shakenfist_condition{name="ReplicaWaits"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the database replica on {{ $labels.instance }} waits for the others"
+          description: "Start all machines that have a replica. If one is gone for good, run
+            `sudo sf-node database recover`."
+          row: "all machines with a database replica lose power"
 
       - alert: ShakenFistReplicaDesynced
         expr: shakenfist_condition{name="ReplicaDesynced"} == 1
@@ -336,7 +374,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has set {{ $value }} disks or files aside"
-          description: "They are deleted after seven days. To list, export or delete them, run
+          description: "They stay until you delete them. To list, export or delete them, run
             `sudo sf-node lost-found` on that node."
           row: "the database has no record of a disk or file"
 

@@ -84,6 +84,7 @@ bool HasJobs(const Group& group, const store::Picture& rows) {
 GroupKeeper::GroupKeeper(Options options)
     : store_(options.store),
       rows_(options.rows),
+      expiry_(options.expiry),
       steps_(std::move(options.steps)),
       job_(options.loop, options.workers, "groups", kGroupTicks, [this] {
         return [this, soon = Pass()] {
@@ -156,9 +157,8 @@ GroupKeeper::Outcome GroupKeeper::Keep(const Group& group, const store::Picture&
   for (const NodeRecord& node : rows.nodes) {
     if (node.drained) drained.insert(node.name);
   }
-  // Both clocks must say that a time is over, because a wrong one would delete too early.
-  const double now = std::min(rows.as_of, static_cast<double>(std::time(nullptr)));
-  const GroupPlan plan = PlanGroup(group, members, drained, now);
+  const double now = rows.as_of;
+  const GroupPlan plan = PlanGroup(group, members, drained, expiry_.Allows(rows) ? now : 0);
   const std::string mark = MarkOf(group.wanted);
   if (plan.complete) {
     pauses_.erase(group.uuid);

@@ -15,6 +15,7 @@
 #include "node/base/periodic_job.h"
 #include "node/base/published.h"
 #include "node/base/worker_pool.h"
+#include "node/reconcile/expiry_guard.h"
 #include "node/reconcile/groups/group_plan.h"
 #include "node/reconcile/groups/port_health.h"
 #include "node/store/cache/current_picture.h"
@@ -45,6 +46,7 @@ class GroupKeeper {
     WorkerPool& workers;
     store::Store& store;
     store::CurrentPicture& rows;
+    const ExpiryGuard& expiry;
     Steps steps;
     Metrics& metrics;
   };
@@ -89,6 +91,7 @@ class GroupKeeper {
 
   store::Store& store_;
   store::CurrentPicture& rows_;
+  const ExpiryGuard& expiry_;
   const Steps steps_;
   Published<std::optional<Tenure>> tenure_;  ///< written on the loop
   // Of the passes:

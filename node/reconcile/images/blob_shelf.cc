@@ -267,10 +267,10 @@ Result<std::set<std::string>> BlobShelf::ImagesInUse(const store::FreshRows& /*r
   return in_use;
 }
 
-Result<void> BlobShelf::EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more) {
+Result<void> BlobShelf::EvictDisksAndImages(const store::FreshRows& rows, std::uint64_t more) {
   // A file that would not fit anyway costs nobody an undo.
   if (more == 0 || TRY(Missing(more)) <= Reclaimable() + RoomOfSuccessors(*rows, settings_))
-    TRY(disposal_.EvictUndoDisks(rows, [&]() -> Result<bool> { return TRY(Missing(more)) > 0; }));
+    TRY(disposal_.EvictDisks(rows, [&]() -> Result<bool> { return TRY(Missing(more)) > 0; }));
   const std::uint64_t missing = TRY(Missing(more));
   if (missing == 0) return {};
   const auto in_use = TRY(ImagesInUse(rows));
@@ -304,14 +304,14 @@ Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
   if (TRY(Missing(more)) == 0) return {};
   // Fails if the database is another cluster's, in which no image would be in use.
   const store::FreshRows rows = TRY(rows_.Fresh());
-  TRY(EvictUndoDisksAndImages(rows, more));
+  TRY(EvictDisksAndImages(rows, more));
   if (TRY(Missing(more)) == 0) return {};
   if (const auto asked = TRY(EvictSurplus(more)); !asked.empty()) {
     TRY(AwaitVerification(asked));
     TRY(EvictSurplus(more));
   }
   if (TRY(Missing(more)) == 0) return {};
-  return EvictUndoDisksAndImages(rows, more);  // They may be enough now.
+  return EvictDisksAndImages(rows, more);  // They may be enough now.
 }
 
 Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
@@ -330,9 +330,9 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
 std::uint64_t BlobShelf::Reclaimable() const {
   auto in_use = ImagesBelowDisks(settings_);
   if (!in_use) return 0;
-  const std::uint64_t for_undo = disposal_.BytesForUndo(*in_use);
+  const std::uint64_t of_disks = disposal_.Reclaimable(*in_use);
   in_use->merge(ImagesInLostFound(settings_));
-  return for_undo + cache_.Evictable(*in_use);
+  return of_disks + cache_.Evictable(*in_use);
 }
 
 Result<void> BlobShelf::RecordHeld() {

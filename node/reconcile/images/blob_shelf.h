@@ -122,7 +122,7 @@ class BlobShelf {
                                        std::optional<images::Digests> digests);
   Result<CopyPlan> PlanFor(const std::vector<BlobCopies>& blobs);
   Result<void> ForgetEnded();
-  Result<void> EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
+  Result<void> EvictDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
   /// Returns the blobs that stay for now, because this call has asked others to verify them.
   Result<std::vector<BlobId>> EvictSurplus(std::uint64_t more);
   Result<void> AwaitVerification(const std::vector<BlobId>& blobs);

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/reconcile/instances/due_instances.h"
 
-#include <algorithm>
+#include <utility>
 
-#include "images/image_index.h"
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
 
@@ -14,11 +13,9 @@ std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::Fres
   const ActorScope acting({"timer"});
   const MemberView* const housekeeper = Housekeeper(view);
   const bool all = housekeeper != nullptr && housekeeper->self;
-  // Both clocks must say so, because a wrong one would delete too early.
-  const double now = std::min(rows->as_of, images::UnixNow());
   std::vector<NodeId> nodes;
   for (const auto& [id, instance] : rows->instances) {
-    const bool due = instance->delete_at > 0 && instance->delete_at <= now &&
+    const bool due = instance->delete_at > 0 && instance->delete_at <= rows->as_of &&
                      instance->state != InstanceState::kDeleteWait;
     if (!due || (instance->node != self && !all)) continue;
     // The row may have changed since it was read.

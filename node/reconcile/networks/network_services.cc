@@ -101,6 +101,7 @@ NetworkServices::NetworkServices(Options options)
       templates_(options.templates),
       events_(options.events),
       uplink_(options.uplink),
+      addresses_(options.addresses),
       settings_(std::move(options.settings)),
       on_capable_(std::move(options.on_capable)),
       mesh_(settings_.mesh),
@@ -450,6 +451,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows
                       port.port, network.uuid));
     }
   }
+  addresses_.Filter(duty_.Read()->term, rows.cluster.held_addresses, wish.egress, wanted.networks);
   AdmitIpv6(rows.nodes, wanted, wish.shield);
   ports_published_ = published;
   restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::RestrictsNames);

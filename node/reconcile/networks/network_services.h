@@ -23,6 +23,7 @@
 #include "node/base/published.h"
 #include "node/base/worker_pool.h"
 #include "node/cluster/cluster_view.h"
+#include "node/reconcile/networks/address_watch.h"
 #include "node/reconcile/networks/services_heartbeat.h"
 #include "node/reconcile/networks/wanted_networks.h"
 #include "node/store/cache/current_picture.h"
@@ -79,6 +80,7 @@ class NetworkServices {
     ServicesSettings settings;
     Metrics& metrics;
     store::EventStore& events;
+    AddressWatch& addresses;
     OnCapable on_capable;
   };
 
@@ -166,6 +168,7 @@ class NetworkServices {
   const Templates& templates_;
   store::EventStore& events_;
   const Published<net::Uplink>& uplink_;
+  AddressWatch& addresses_;
   const ServicesSettings settings_;
   const OnCapable on_capable_;
   Published<net::TermKey> term_key_;

@@ -17,7 +17,7 @@ LeftoverRule RuleFor(Leftover kind) {
   switch (kind) {
     case Leftover::kLostDisks:
       return {"SELECT SUM(bytes) FROM lost_disks WHERE namespace = ?", "disks in lost-found",
-              "ask an administrator to delete them, or wait seven days"};
+              "ask an administrator to delete them"};
     case Leftover::kAgentFiles:
       return {
           "SELECT SUM(bytes) FROM (SELECT MAX(bytes) AS bytes FROM agent_operation_blobs"

@@ -28,6 +28,8 @@ namespace {
 
 using nlohmann::json;
 
+constexpr int kUndoSecondsAfterFailure = 7 * 86400;
+
 /// SQL for instances, their disks and their interfaces. A row begins with its kind, its instance
 /// and its position there. The `?` of `where`, a condition on the instance `i`, occur three times.
 std::string SelectWithParts(std::string_view where) {
@@ -164,7 +166,7 @@ Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause,
     for (const Instance& failed : TRY(SelectInstances(session, {.uuid = id}))) {
       if (!failed.spec.keeps_old_disks || failed.was_built()) continue;
       message += fmt::format("; the old disks {}", kGoToLostFound);
-      if (TRY(OfferUndo(session, failed.spec.replaces, id, kSecondsInLostFound)))
+      if (TRY(OfferUndo(session, failed.spec.replaces, id, kUndoSecondsAfterFailure)))
         message += "; an undo of the rebuild brings them back";
     }
     if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
@@ -210,20 +212,27 @@ Result<void> InstanceStore::RequestDelete(const InstanceId& id) {
 Result<bool> InstanceStore::DeleteIfDue(const InstanceId& id, bool on_its_node) {
   return database_.Transaction<bool>([&](Session& session) -> Result<bool> {
     const auto due = TRY(session.Query(
-        fmt::format("SELECT {}, group_uuid FROM instances WHERE uuid = ? AND delete_at > 0"
+        fmt::format("SELECT {}, group_uuid, lease FROM instances WHERE uuid = ? AND delete_at > 0"
                     " AND delete_at <= UNIX_TIMESTAMP(NOW(6)) FOR UPDATE",
                     kDeadlineIsDistrusted),
         id));
     if (due.empty()) return false;
     const bool restored = due[0].Integer(0) != 0;
     if (restored ? !on_its_node : !due[0].Text(1).empty()) return false;
-    const bool begun =
-        TRY(BeginDeletion(session, events_, id, "instance deleted because its time is over"));
-    if (begun && restored) {
+    if (!TRY(BeginDeletion(session, events_, id, "instance deleted because its time is over")))
+      return false;
+    if (restored) {
       TRY(EndInstance(session, events_, id, "its deadline was restored, so its disks are kept"));
+    } else if (const bool is_leased = due[0].Integer(2) > 0; !is_leased) {
+      TRY(session.Execute("UPDATE instances SET keeps_disks = TRUE WHERE uuid = ?", id));
     }
-    return begun;
+    return true;
   });
+}
+
+Result<bool> InstanceStore::KeepsDisks(const InstanceId& id) const {
+  return !TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND keeps_disks", id))
+              .empty();
 }
 
 Result<void> InstanceStore::DeleteAfter(const InstanceId& id, std::int64_t seconds) {

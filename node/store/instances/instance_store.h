@@ -136,6 +136,9 @@ class InstanceStore {
   /// restore brought back ends the row at once, so that the node sets the disks aside. That frees
   /// the addresses, so it happens only `on_its_node`. Groups end their other members one by one.
   Result<bool> DeleteIfDue(const InstanceId& id, bool on_its_node = true);
+  /// Whether DeleteIfDue() has asked the node to keep the disks for a day, in case a clock is
+  /// wrong.
+  Result<bool> KeepsDisks(const InstanceId& id) const;
   /// Has it deleted in this many seconds; 0: only when its owner asks. kNotReady if that has begun.
   Result<void> DeleteAfter(const InstanceId& id, std::int64_t seconds);
   /// Writes no event, and does not count as a change of the instance. kConflict if it has no lease,

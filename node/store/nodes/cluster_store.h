@@ -32,6 +32,10 @@ inline constexpr const char* kDatabaseClients = "database_clients";
 inline constexpr const char* kRotation = "rotation";
 /// The setting with notify::Targets. It is empty after `sf-node notify --off`.
 inline constexpr const char* kNotifications = "notifications";
+/// After a recovery, this setting lists the floating addresses that the cluster does not use,
+/// because another host answers for them. It is kAllAddresses until they have been probed.
+inline constexpr const char* kHeldAddresses = "held_addresses";
+inline constexpr const char* kAllAddresses = "all";
 
 /// The few settings that all nodes share, which kSettings lists. The first node that needs one
 /// stores it, and the others read it.

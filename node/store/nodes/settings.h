@@ -17,6 +17,7 @@ struct CachedSettings {
   std::string database_hosts, database_clients, database_authority;
   std::string mesh_encryption, public_ports;
   std::string saved_at, backup_schedule, notifications;
+  std::string expiry_pause, held_addresses;
 
   bool operator==(const CachedSettings&) const = default;
 };
@@ -83,6 +84,10 @@ inline constexpr auto kSettings = [] {
       {"rotation", Cached(&C::rotation), kCluster, kDropped},
       {"token_secret_spare", kUncached, kCluster, kDropped},
       {"authority_spare", kUncached, kCluster, kDropped},
+
+      // These describe the present clocks and the present LAN.
+      {"expiry_pause", Cached(&C::expiry_pause), kCluster, kDropped},
+      {"held_addresses", Saved(&C::held_addresses), kCluster, kDropped},
 
       {"database_hosts", Cached(&C::database_hosts), kServer, kDropped},
       {"database_clients", Saved(&C::database_clients), kServer, kDropped},

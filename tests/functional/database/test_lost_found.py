@@ -72,7 +72,8 @@ class LostFound(ThreeNodes):
         self.wait_entries("system/newer")
         self.assertIsNone(self.node.qemu(uuid))
         wait_for(lambda: self.node.figure("lost_found_entries") == 1, 15, "the metric counts it")
-        self.node.wait_problem("in lost-found: 1")
+        self.node.wait_problem(r"in lost-found: 1 \(\d+ MB\)")
+        self.assertIsNone(json.loads(self.tool("lost-found", "--json"))[0]["seconds_left"])
         self.assertIn("system/newer were set aside", self.client.history(self.node.name, "nodes"))
         for image in (self.node.storage / "images").glob("*.*"):
             image.unlink()
@@ -96,7 +97,8 @@ class LostFound(ThreeNodes):
         for uuid in (expired, timely):
             self.client.wait(uuid, "deleted")
             wait_for(lambda uuid=uuid: not self.node.folder(uuid).exists(), 30, "its folder has gone")
-        self.assertEqual({rebuilt, expired}, {entry["id"] for entry in json.loads(self.tool("lost-found", "--json"))})
+        stays = {entry["id"]: entry["seconds_left"] is None for entry in json.loads(self.tool("lost-found", "--json"))}
+        self.assertEqual({rebuilt: True, expired: True, timely: False}, stays)
         self.assert_whole(rebuilt[:8])
         self.assert_whole("system/expired")
 

@@ -230,5 +230,24 @@ class WithoutDatabase(ThreeNodes):
         self.assert_all_is_well_again()
         self.assertEqual(qemu, self.host.qemu(self.guest))
 
+    def test_a_node_that_is_off_is_missing_for_nodes_that_start_without_the_database(self):
+        off, *others = self.nodes
+        self.wait_well()
+        off.kill()
+        for node in others:
+            node.stop()
+        self.bed.hosts("db", "stop")
+        self.addCleanup(self.assert_all_is_well_again)
+        self.addCleanup(off.start)
+        self.addCleanup(self.bed.hosts, "db", "start")
+        for node in others:
+            node.start()
+        self.wait_state("alive", others[1], others[:1], 20)
+        others[0].wait_problem(f"{off.name}: not responding", 10)
+        self.assertRegex(others[0].status()[1], f"(?m)^{off.name} +missing")
+        self.assertEqual({node.name: "missing" if node is off else "created" for node in self.nodes},
+                         {one["name"]: one["state"] for one in others[0].client().call("GET", "/status")["nodes"]})
+        self.assertEqual("missing", others[0].client().call("GET", f"/nodes/{off.name}")["state"])
+
     def console_file(self, after):
         return (self.host.folder(self.guest) / "console.log").read_text(errors="replace")[after:]

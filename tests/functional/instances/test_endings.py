@@ -6,7 +6,7 @@ import pathlib
 
 from model import marks
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, slow, wait_for
 from support.held import libvirt_held
 from support.three_nodes import ThreeNodes
 
@@ -144,6 +144,22 @@ class UndoGivesWay(SmallNode):
         self.assertFalse(entry.exists())
         self.assertIn("needed the room of the old disks", self.client.history("box"))
         self.client.refused(409, "POST", "/instances/box/undo")
+
+
+class ExpiredDisksGiveWay(SmallNode):
+    prefix, port = "expired", 22740
+
+    @slow
+    def test_they_are_deleted_when_an_upload_needs_their_space(self):
+        uuid = self.client.wait(self.client.create("box")["uuid"], "created")["uuid"]
+        self.client.call("POST", "/instances/box/poweroff")
+        self.bed.run("h1", "fallocate", "-l", "200M", f"{self.mount}/instances/{uuid}/disk0.qcow2")
+        self.client.call("POST", "/instances/box/deleteafter", {"delete_after": 1})
+        self.client.wait(uuid, "deleted")
+        entry = self.folder / "lost-found" / uuid
+        self.assertTrue(entry.exists())
+        self.client.call("POST", "/upload", {"size": 1000 << 20})
+        self.assertFalse(entry.exists())
 
 
 class FullDisk(SmallNode):

@@ -238,7 +238,7 @@ class Returns(MarkedBox):
             self.interrupt_undo(step)
             self.warns("go to lost-found", "instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
             self.other.start()
-            wait_for(lambda: list(self.other.set_aside().values()) == [False], 30, "the disks stay for seven days")
+            wait_for(lambda: list(self.other.set_aside().values()) == [False], 30, "the disks stay")
             for node in self.nodes:
                 node.tool("lost-found", "delete", "--all").check_returncode()
             self.wait_well()

@@ -2,12 +2,11 @@
 """The cluster reports its problems to a webhook and a real mail server. Five minutes take ten seconds here."""
 
 import contextlib
-import os
 import re
 import subprocess
 from collections.abc import Iterator
 
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import FAKETIME, Node, cluster, slow, wait_for
 from support.image_server import Status
 from support.receivers import PASSWORD, USER, Receivers
 from support.small_disk import full_disk
@@ -16,7 +15,6 @@ from support.times import timed
 
 SECRET = "s3cr3t-path"
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
-FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
 class HastyNode(Node):
@@ -134,6 +132,19 @@ class Notifications(ThreeNodes):
             self.wait_heartbeats(3)
         self.wait_message("Resolved", f"ClockWrong: {self.second.name}: ")
         self.assertEqual(2, sum("ClockWrong" in post for post in self.servers.posts), self.servers.posts)
+
+    @slow
+    def test_crashes_between_the_checks_are_reported(self) -> None:
+        self.wait_all_know()
+        self.third.counts_crashes = True
+        self.addCleanup(setattr, self.third, "counts_crashes", False)
+        for _ in range(3):
+            self.third.kill()
+            self.third.start()
+        self.wait_message("New", f"UncleanStarts: {self.third.name}: .* 3 times")
+        self.third.stop()
+        self.third.start()
+        self.wait_message("Resolved", f"UncleanStarts: {self.third.name}: ")
 
     @slow
     def test_the_heartbeat_pauses_while_no_message_gets_through(self) -> None:

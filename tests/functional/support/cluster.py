@@ -42,6 +42,7 @@ LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
 RACE_SEED = os.environ.get("SF_RACE_SEED")  # With it, daemons delay commits and reads, and drop hints.
+FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
 BOOT = 240  # seconds that a tiny guest may take on a busy machine
 SYSTEM_KEY = "functional-tests"
 # Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
@@ -159,6 +160,8 @@ class Bed:
 class Node:
     """sf-node on a host: its process, its settings, and its objects on the host."""
 
+    counts_crashes = False  # Most tests kill nodes on purpose, and the next test expects no problem.
+
     def __init__(self, bed, host, *, name=None, database=None, port=13000,
                  storage="/srv/shakenfist", **options):
         self.bed = bed
@@ -216,6 +219,9 @@ class Node:
         """Starts the daemon. `options` are its settings, `variables` are for the environment."""
         if RACE_SEED:
             variables["SF_RACE_SEED"] = f"{RACE_SEED} {self.name}"
+        if not self.counts_crashes:
+            with contextlib.suppress(OSError):
+                (self.storage / "unclean_starts").unlink()
         test_points = {"SF_CRASH_AT", "SF_HOLD_AT", "SF_RACE_SEED", "SF_SPEEDUP"} & variables.keys()
         program = "node/sf-node-crashable" if test_points else self.program
         with open(self.log, "ab") as log:
