@@ -40,9 +40,13 @@ auto FindAllOwn(const Call& call, const Table& table) -> decltype(table.List(Fil
   } else if (!filter.uuid || caller.children.empty()) {
     filter.name_space = caller.DefaultScope();
   }
-  auto found = TRY(ListRows(call, table, filter));
-  std::erase_if(found, [&](const auto& record) { return !caller.Owns(OwnerOf(record)); });
   const std::size_t slash = ref.find('/');
+  // A miss would wait for the database, and its failure would end the search for NAMESPACE/NAME.
+  const bool only_cached =
+      slash != std::string::npos && call.rows.stale && AreInPicture(call, filter);
+  auto found = only_cached ? store::Records(call.rows.picture->List(filter))
+                           : TRY(ListRows(call, table, filter));
+  std::erase_if(found, [&](const auto& record) { return !caller.Owns(OwnerOf(record)); });
   if (!found.empty() || slash == std::string::npos) return found;
   const NamespaceId owner(ref.substr(0, slash));
   if (!caller.Owns(owner) || only.value_or(owner.value) != owner.value) return found;

@@ -22,6 +22,9 @@ RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
 FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
 PREVIOUS = "b8dc2f5a"
+# The breaks of docs/changelog.md: one field, and the schemas that no route used.
+REMOVED = ("POST /instances/{ref}/poweroff: soft", "DiskSpec:", "GroupRequest:", "InstanceRequest:", "InterfaceSpec:",
+           "MemberRequest:", "NetworkRequest:", "ShortName:", "Video:")
 NAMED = r"#/components/schemas/(\w+)"
 VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns", "/instances/kept/ports", "/networks/apart",
          "/auth/namespaces/timed", "/instances/timed%2Ftimed")
@@ -122,6 +125,7 @@ class Released(unittest.TestCase):
                                                    "disk": [{"size": 1}]})["uuid"]
         client.wait(timed, "created")
         client.call("POST", f"/instances/{timed}/poweroff")
+        wait_for(lambda: "powered off" in client.call("GET", f"/instances/{timed}")["agent_state"], 10, "it is off")
 
     def record(self):
         node = self.node(RECORD)
@@ -166,8 +170,9 @@ class Released(unittest.TestCase):
         # records nothing about the guest meanwhile.
         for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):
             node.start({**source, "RAM_OVERCOMMIT_RATIO": None, **NO_LIBVIRT})
-            views = {path: node.client().call("GET", path) for path in release["views"]}
-            self.assert_has(release["views"], views, source)
+            # The details of a namespace are not cached.
+            then = {path: view for path, view in release["views"].items() if not (source and "/namespaces/" in path)}
+            self.assert_has(then, {path: node.client().call("GET", path) for path in then}, source)
             node.kill()
         node.start({"RAM_OVERCOMMIT_RATIO": None})
         wait_for(lambda: node.figure("image_cache_images") == 1, 10, "the cached image is known")
@@ -179,7 +184,7 @@ class Released(unittest.TestCase):
         now = surface_of(node)
         gone = [f"{name}: {word}" for name, words in release.get("surface", {}).items() for word in ("", *words.split())
                 if name not in now or word not in ("", *now[name].split())]
-        self.assertEqual([], gone)
+        self.assertEqual([], [word for word in gone if not word.startswith(REMOVED)])
         for instance in node.client().call("GET", "/instances"):
             node.client().delete(instance["uuid"])
         node.client().call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
