@@ -176,8 +176,9 @@ class Hardware(NodeTest):
     def choices(self, schema, field):
         """The allowed values of a field, read from the API's own description."""
         schemas = self.client.call("GET", "/openapi.json")["components"]["schemas"]
-        text = schemas[schema]["properties"][field]["description"]
-        return re.split(", | or ", text.replace(" (default)", ""))
+        about = schemas[schema]["properties"][field]
+        listed = about.get("anyOf", [about])[0].get("enum")
+        return listed or re.split(", | or ", about["description"].split(". ")[0].replace(" (default)", ""))
 
     def test_whatever_devices_the_api_offers_the_machine_starts_with_them(self):
         self.client.call("POST", "/networks", {
