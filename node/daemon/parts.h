@@ -67,7 +67,7 @@ struct Core : Ground {
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
   Published<PendingUpdates> updates;
-  Published<net::Uplink> uplink;              ///< `config` has only the values of the start.
+  Published<net::Uplink> uplink;  ///< `config` has only the values of the start.
   UncleanStarts unclean_starts{config.storage_path};
   std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.

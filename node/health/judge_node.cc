@@ -15,6 +15,20 @@ namespace {
 using namespace std::chrono_literals;
 using Time = std::chrono::steady_clock::time_point;
 
+void JudgeCertificate(const Values& is, std::chrono::system_clock::time_point date,
+                      Findings& found) {
+  const auto left = is.certificate_expires.value_or(date) - date;
+  const std::string which =
+      is.expiring_certificate.empty() ? "the node certificate" : is.expiring_certificate;
+  if (left < 0s) {
+    found.push_back({&kCertificateExpires, which + " has expired"});
+  } else if (left < thresholds::kCertificateLeft) {
+    found.push_back(
+        {&kCertificateExpires, fmt::format("{} expires in {} days", which,
+                                           std::chrono::round<std::chrono::days>(left).count())});
+  }
+}
+
 void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, Findings& found) {
   constexpr double kGib = 1 << 30;
   if (!is.database.up) {
@@ -63,18 +77,7 @@ void JudgeValues(const Values& is, std::chrono::system_clock::time_point date, F
          fmt::format("sf-node has reached its limit of {:.0f} open files", is.host.max_files)});
   if (is.host.emulated)
     found.push_back({&kGuestsEmulated, "KVM does not work, so guests are emulated"});
-  if (is.certificate_expires) {
-    const auto left = *is.certificate_expires - date;
-    const std::string which =
-        is.expiring_certificate.empty() ? "the node certificate" : is.expiring_certificate;
-    if (left < 0s) {
-      found.push_back({&kCertificateExpires, which + " has expired"});
-    } else if (left < thresholds::kCertificateLeft) {
-      found.push_back(
-          {&kCertificateExpires, fmt::format("{} expires in {} days", which,
-                                             std::chrono::round<std::chrono::days>(left).count())});
-    }
-  }
+  if (is.certificate_expires) JudgeCertificate(is, date, found);
 }
 
 /// Returns the growth of a total. Another thread may have taken `then` just after `now` was read.

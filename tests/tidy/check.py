@@ -41,6 +41,7 @@ INCLUDES = (
     ("node/http/", ("node/http/", "node/protocols/", "node/types/error.h", "node/base/")),
     # It asks the kernel which links lead to other hosts.
     ("node/options/host_facts.", ("node/options/", "net/link.h", "net/netlink.h", "node/base/")),
+    ("node/options/late_network.", ("node/options/", "net/uplink.h", "node/base/")),
     ("node/options/", ("node/options/", "images/fetch_rules.h", "node/help/", "node/base/")),
     ("node/cluster/cluster_view", ("node/cluster/cluster_view", "node/model/", "gossip/member.h",
                                    "gossip/advert.h", "node/base/")),
