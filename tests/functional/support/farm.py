@@ -206,6 +206,10 @@ class Farm(Crowd):
                     digest = hashlib.sha256(content).hexdigest()
                     (node.storage / "blobs" / digest).write_bytes(content)
                     (node.storage / "blob_names" / digest).write_text('{"name": "", "bases": []}')
+        # The first read of a file writes its access time. A node would do that for a day's files within one minute.
+        for node in self.nodes:
+            for path in node.storage.glob("blob*/" + "?" * 64):
+                path.read_bytes()
 
     def analyze(self) -> None:
         """A server updates its statistics by itself, but only a while after the rows have come."""
