@@ -187,7 +187,7 @@ class Forward(ThreeNodes):
                                 "SELECT value FROM cluster WHERE name = 'gossip_keys'")[0][0]
             key = bytes.fromhex(ring.split(",")[0])
         claims = {"from": self.nodes[1].name, "to": self.nodes[0].name, "namespace": "team",
-                  "key": "k", "at": int(time.time() * 1000), "nonce": uuid.uuid4().hex, **claims}
+                  "key": "k", "key_nonce": "", "at": int(time.time() * 1000), "nonce": uuid.uuid4().hex, **claims}
         text = base64url(json.dumps(claims).encode())
         derived = hashlib.blake2b(b"", digest_size=32, key=key, salt=(1).to_bytes(16, "little"),
                                   person=b"sf-calls").digest()

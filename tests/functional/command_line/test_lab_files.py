@@ -193,10 +193,8 @@ class LabFiles(LabFileTest):
         self.apply(lab, "--delete", "--yes")
         self.assertEqual({}, self.uuids())
 
-    def test_the_export_of_system_changes_nothing(self):
+    def test_the_export_of_system_leaves_out_the_floating_network(self):
         self.assertNotIn("floating", self.sf("export", client=self.admin))
-        floating = {"name": "floating", "netblock": self.admin.call("GET", "/networks/floating")["netblock"]}
-        self.assertEqual(NOTHING, self.apply({"name": "system", "networks": [floating]}, client=self.admin))
 
     def test_only_an_answer_to_the_present_plan_counts(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}

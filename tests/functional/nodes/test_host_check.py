@@ -91,10 +91,11 @@ class HostCheck(unittest.TestCase):
         self.addCleanup(self.node.kill)
         self.inside("ip link add eth1 type veth peer name far1; ip link set far1 up; ip link set eth1 up; "
                     "ip addr add 203.0.113.7/24 dev eth1")
-        self.give_address()
-        start("waiting for the database")
-        self.node.kill()
-        self.inside("ip link del eth0")
+        # Without a database, no daemon gets far enough to write it. tests/package/machine has a real one.
+        self.node.storage.mkdir(parents=True, exist_ok=True)
+        last = self.node.storage / "node_ip"
+        last.write_text("192.0.2.7\n")
+        self.addCleanup(last.unlink)
         start("waiting for an address: this node last had 192.0.2.7")
         self.give_address()
         wait_for(lambda: "this host has the address 192.0.2.7 now" in self.node.tail(), 20, "it goes on", self.node.tail)
