@@ -94,6 +94,12 @@ nlohmann::json ReachOfWords(std::string text) {
   return words;
 }
 
+Reach DefaultReach(const std::string& setting) {
+  std::istringstream stream(setting);
+  const Reach reach(std::istream_iterator<std::string>(stream), {});
+  return reach.empty() ? Reach{kInternet} : reach;
+}
+
 bool IsIpv6Entry(const std::string& entry) { return entry.find(':') != std::string::npos; }
 
 bool IsNetblockEntry(const std::string& entry) { return entry.find('/') != std::string::npos; }

@@ -23,6 +23,10 @@ Result<Reach> ParseReach(const nlohmann::json& list);
 /// Returns the list for a text as people type it: entries with commas, or all, or none.
 nlohmann::json ReachOfWords(std::string text);
 
+/// Returns the cluster's list, from the setting with its entries and spaces between them. It is the
+/// internet if that is empty, so it never allows everything.
+Reach DefaultReach(const std::string& setting);
+
 /// Whether this entry of a Reach is an IPv6 netblock.
 bool IsIpv6Entry(const std::string& entry);
 

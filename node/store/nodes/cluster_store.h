@@ -25,6 +25,8 @@ inline constexpr const char* kServerAuthority = "server_authority";
 inline constexpr const char* kSavedAt = "saved_at";
 /// The setting with the ports that may be public, as PortRanges reads them.
 inline constexpr const char* kPublicPorts = "public_ports";
+/// The setting with the list that a new namespace copies, as DefaultReach() reads it.
+inline constexpr const char* kDefaultReach = "default_reach";
 /// The setting that closes that database. It lists, with commas, the word "nodes", the addresses of
 /// machines that have joined, and the netblocks that the operator admits.
 inline constexpr const char* kDatabaseClients = "database_clients";

@@ -15,7 +15,7 @@ struct CachedSettings {
   std::string id;
   std::string key_ring, rotation;
   std::string database_hosts, database_clients, database_authority;
-  std::string mesh_encryption, public_ports;
+  std::string mesh_encryption, public_ports, default_reach;
   std::string saved_at, backup_schedule, notifications;
   std::string expiry_pause, held_addresses;
 
@@ -65,6 +65,7 @@ inline constexpr auto kSettings = [] {
       {"architecture", kUncached, kBackup, kKept},
       {"ram_overcommit_ratio", kUncached, kBackup, kKept},
       {"public_ports", Saved(&C::public_ports), kBackup, kKept},
+      {"default_reach", Saved(&C::default_reach), kBackup, kKept},
       {"restored_at", kUncached, kBackup, kKept},
       {"saved_at", Saved(&C::saved_at), kBackup, kDropped},
       // Without it, each node stays as it is. An earlier stage would undo a later encryption.

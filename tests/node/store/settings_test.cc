@@ -56,9 +56,9 @@ TEST_CASE("Settings: picture.json has the saved ones under their names, and no o
     CHECK_THAT(text,
                Catch::Matchers::Contains(fmt::format(R"("{0}":"value of {0}")", setting.name)));
   }
-  CHECK(saved == std::set<std::string_view>{"backup_schedule", "database_clients", "held_addresses",
-                                            "mesh_encryption", "notifications", "public_ports",
-                                            "saved_at"});
+  CHECK(saved == std::set<std::string_view>{"backup_schedule", "database_clients", "default_reach",
+                                            "held_addresses", "mesh_encryption", "notifications",
+                                            "public_ports", "saved_at"});
 }
 
 }  // namespace
