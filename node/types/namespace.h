@@ -337,6 +337,7 @@ struct InvitationView {
   bool read_only = false;
   std::optional<std::int64_t> expires_at = {};
   std::optional<std::string> public_url = {};
+  nlohmann::json reach = {};
 };
 
 void ListApiFields(InvitationView& view, auto field) {
@@ -347,6 +348,24 @@ void ListApiFields(InvitationView& view, auto field) {
   field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
   field("public_url", view.public_url,
         {.about = "The URL of a node with API_PUBLIC_CERT; null: there is none"});
+  field("reach", view.reach,
+        {.about = "The external destinations that the namespace may reach; null: everything"},
+        DescribedAs<std::optional<std::vector<std::string>>>());
+}
+
+/// The cluster's list, as a request and as an answer.
+struct DefaultReachView {
+  static constexpr std::string_view kExample = R"({"reach": ["10.0.5.7/32", "internet"]})";
+
+  nlohmann::json reach = {};
+};
+
+void ListApiFields(DefaultReachView& view, auto field) {
+  field("reach", view.reach,
+        {.about = "Netblocks, names including their subdomains, and internet",
+         .required = true,
+         .keeps_null = true},
+        DescribedAs<std::vector<std::string>>());
 }
 
 struct CleanRequest : DeleteAllRequest {

@@ -130,6 +130,11 @@ Reach Narrowed(const Reach& one, const Reach& other) {
   return Shortest(both);
 }
 
+bool AllowsAddress(const Reach& reach, const std::string& address) {
+  const Reach wanted = {address + (IsIpv6Entry(address) ? "/128" : "/32")};
+  return Narrowed(wanted, reach) == wanted;
+}
+
 Reach WithoutInternet(Reach reach) {
   if (std::erase(reach, kInternet) > 0 && reach.empty()) return {kNoReach};
   return reach;

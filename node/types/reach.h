@@ -40,6 +40,9 @@ nlohmann::json ReachView(const Reach& reach);
 /// includes each netblock that has no private address.
 Reach Narrowed(const Reach& one, const Reach& other);
 
+/// Whether the list allows this address of either family, whatever name has led to it.
+bool AllowsAddress(const Reach& reach, const std::string& address);
+
 /// Returns what the list allows by its other entries.
 Reach WithoutInternet(Reach reach);
 

@@ -19,9 +19,9 @@ const daysField = () => field("Days until the link expires", "days", { type: "nu
 /** With `limits` in `more`, the namespace must be new. */
 async function invite(name, { days, read_only: readOnly }, more) {
   try {
-    const { key, public_url: publicUrl } = await call("POST", path("auth", "namespaces", name, "invitations"),
+    const { key, reach, public_url: publicUrl } = await call("POST", path("auth", "namespaces", name, "invitations"),
       { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, ...more });
-    return { name, url: linkFor(name, key, publicUrl) };
+    return { name, reach, url: linkFor(name, key, publicUrl) };
   } catch (error) {
     return { name, failure: error.message };
   }
@@ -44,11 +44,13 @@ const rowOf = ({ name, url, person }) => `${[name, url, person?.replace(/\s+/g, 
 
 function showLinks(invited) {
   const made = invited.filter((one) => one.url);
+  const reaches = new Set(made.map(({ reach }) => (reach ? reach.join(", ") || "nothing" : "everything")));
   inform(plural(made.length, "invitation") + (made.length < invited.length ? `, ${invited.length - made.length} failed` : ""), [
     h("p", null, "Treat each link like a password. The links will not be shown again."),
     h("dl", { class: "links" }, invited.map(({ name, person, url, failure }) => [
       h("dt", null, h("strong", null, name), person && h("span", { class: "none" }, ` ${person}`)),
       h("dd", null, url ? copyable(url, `the link of ${name}`) : h("span", { class: "why" }, failure))])),
+    reaches.size === 1 && h("p", { class: "hint" }, `Their guests may reach: ${[...reaches][0]}. An administrator can change that.`),
   ], made.length > 1 && copyButton("Copy all", made.map(rowOf).join("")));
 }
 

@@ -89,13 +89,18 @@ async function createLan({ changed }) {
 }
 
 const reachField = (list) =>
-  field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
-  "Comma-separated domain names, subnets and the word internet, or none");
+  field("May reach outside", "reach",
+    { autocomplete: "off", placeholder: "as the namespace allows", value: list && (list.join(", ") || "none") },
+    "Comma-separated domain names, subnets and the word internet, or none");
 
 function reachOf({ reach }) {
   const words = reach.value.split(/[\s,]+/).filter(Boolean);
   return words.length ? words.filter((word) => word !== "none") : null;
 }
+
+const limitsOfReach = ({ reach, reachable }) => [reach && "its own list, which Change reach sets",
+  JSON.stringify(reach) !== JSON.stringify(reachable) && "its namespace's reach, which an administrator can change",
+].filter(Boolean).join("; ") || null;
 
 function menuItems(network, tools) {
   const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
@@ -120,7 +125,8 @@ export function showNetwork(place, tools, ref) {
     morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
       facts([["Waits for", users(network)], ["Subnet", network.netblock], ["IPv6 subnet", network.netblock6],
         ["Services", services(network) || "none"], ["Router", network.router], ["DNS server", network.dns_server],
-        ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
+        ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Limited by", limitsOfReach(network)],
+        ["Outside address", network.floating_gateway],
         ["Addresses of guests", network.range ? h("span", { class: "line" }, network.range, network.any_address && ", or any from the LAN")
           : network.any_address ? "any" : null],
         ["Isolated", network.isolated ? "guests cannot reach each other" : null],

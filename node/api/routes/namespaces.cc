@@ -121,6 +121,15 @@ Result<NamespaceView> SetReach(Context& api, const Call& call, const ReachReques
   return Show(api, call);
 }
 
+Result<DefaultReachView> ShowDefaultReach(Context& /*api*/, const Call& call) {
+  return DefaultReachView{ReachView(DefaultReach(call.rows.picture->cluster.default_reach))};
+}
+
+Result<DefaultReachView> SetDefaultReach(Context& api, const Call& /*call*/,
+                                         const DefaultReachView& request) {
+  return DefaultReachView{ReachView(TRY(control::SetDefaultReach(api.control, request.reach)))};
+}
+
 Result<NamespaceView> SetStopAfter(Context& api, const Call& call,
                                    const StopAfterRequest& request) {
   TRY(control::SetStopAfter(api.control, TRY(Resolve(api, call)).name,
@@ -210,6 +219,8 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kSetLimits, SetLimits);
   table.Add(endpoints::kSetBudget, SetBudget);
   table.Add(endpoints::kSetNamespaceReach, SetReach);
+  table.Add(endpoints::kGetDefaultReach, ShowDefaultReach);
+  table.Add(endpoints::kSetDefaultReach, SetDefaultReach);
   table.Add(endpoints::kSetNamespaceStopAfter, SetStopAfter);
   table.Add(endpoints::kSetNamespacePublicPorts, SetPublicPorts);
   table.Add(endpoints::kAddTrust, Trust);

@@ -310,6 +310,18 @@ Result<std::string> NetworksOnTerminal(ApiClient& /*client*/, const std::string&
   });
 }
 
+namespace {
+
+std::string ReachLimitsInWords(const NetworkView& network) {
+  std::vector<std::string> limits;
+  if (!network.reach.is_null()) limits.emplace_back("its own list (sf network reach)");
+  if (network.reachable != network.reach)
+    limits.emplace_back("its namespace (ask an administrator for sf namespace reach)");
+  return WithCommas(limits);
+}
+
+}  // namespace
+
 Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& answer,
                                       Style style) {
   const auto network = TRY(ParseAnswer<NetworkView>(answer));
@@ -324,6 +336,7 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
        {"Name server", network.dns_server},
        {"May reach outside",
         network.provide_nat || network.bridge ? ReachInWords(network.reachable) : "nothing"},
+       {"Limited by", ReachLimitsInWords(network)},
        {"Outside address", network.floating_gateway},
        {"Addresses", network.any_address ? "guests may use any" : ""},
        {"Isolated", network.isolated == true ? "guests cannot reach each other" : ""},

@@ -10,6 +10,7 @@
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/cli/client.h"
+#include "node/cli/output/view_parts.h"
 #include "node/cli/verbs/login.h"
 #include "node/cli/verbs/quota_flags.h"
 #include "node/types/endpoints/namespaces.h"
@@ -37,6 +38,13 @@ Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name
   auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
   if (made || made.error().code != Code::kNotFound || request.parent) return made;
   return Fail(Code::kUnauthorized, "only the system namespace may do this");
+}
+
+std::string DescribeReach(const InvitationView& made) {
+  if (made.reach.is_null()) return "";
+  return fmt::format(
+      "\nGuests of {} may reach: {}. An administrator can change that with sf namespace reach.\n",
+      made.name_space, ReachInWords(made.reach));
 }
 
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
@@ -81,8 +89,8 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   if (style.columns == 0) return Outcome{line};
   return Outcome{
       fmt::format("Send these to {} securely, as you would a password.\n\nIn a browser:\n  {}\nIn "
-                  "a terminal:\n  {}",
-                  name, link, line)};
+                  "a terminal:\n  {}{}",
+                  name, link, line, DescribeReach(made))};
 }
 
 }  // namespace

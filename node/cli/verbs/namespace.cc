@@ -14,6 +14,7 @@
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
+#include "node/types/reach.h"
 
 namespace sf::cli {
 namespace {
@@ -83,10 +84,33 @@ Verb DelegateVerb() {
 }
 
 Verb NamespaceReachVerb() {
-  return MakeVerb("reach", endpoints::kSetNamespaceReach,
-                  "Restrict outbound traffic from all networks of a namespace; for administrators.",
-                  "reach team1 debian.org,pypi.org", NamespaceRecord(),
-                  {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
+  return MakeVerb(
+      "reach", endpoints::kSetNamespaceReach,
+      "Set what the guests and image downloads of a namespace may reach; for administrators.",
+      "reach team1 internet,10.0.5.7", NamespaceRecord(),
+      {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
+}
+
+View DefaultReachRecord() { return Record({{"May reach", &DefaultReachView::reach}}); }
+
+Result<Outcome> ShowOrSetDefaultReach(ApiClient& client, const Arguments& given, Style style) {
+  std::string answer =
+      TRY(Has(given, "list")
+              ? client.CallForText(endpoints::kSetDefaultReach, {},
+                                   ToApi(DefaultReachView{ReachOfWords(Text(given, "list"))}))
+              : client.CallForText(endpoints::kGetDefaultReach, {}, nullptr));
+  return Outcome{TRY(Present(client, DefaultReachRecord(), style, std::move(answer)))};
+}
+
+Verb DefaultReachVerb() {
+  Verb verb = MakeVerb(
+      "default-reach", endpoints::kSetDefaultReach,
+      "Show or set the reach that new namespaces get; for administrators. Existing namespaces keep "
+      "theirs.",
+      "default-reach internet,10.0.5.7", DefaultReachRecord(),
+      {{"[list]", "names, netblocks and internet, comma-separated; or none"}});
+  verb.run = &ShowOrSetDefaultReach;
+  return verb;
 }
 
 Result<json> StopAfterOf(const Arguments& given) {
@@ -268,6 +292,7 @@ Noun NamespaceNoun() {
        LimitVerb(),
        DelegateVerb(),
        NamespaceReachVerb(),
+       DefaultReachVerb(),
        StopAfterVerb(),
        PublicPortsVerb(),
        InviteVerb(),

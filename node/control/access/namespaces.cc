@@ -185,7 +185,8 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
             .key_name = key.name,
             .key = secret,
             .read_only = key.read_only,
-            .expires_at = key.expires_at == 0 ? std::nullopt : std::optional(key.expires_at)};
+            .expires_at = key.expires_at == 0 ? std::nullopt : std::optional(key.expires_at),
+            .reach = ReachView(space.reach)};
       });
 }
 
@@ -212,6 +213,18 @@ Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
   TRY(context.store.namespaces.SetReach(name, TRY(ParseReach(reach))));
   WakeHolder(context);
   return {};
+}
+
+Result<Reach> SetDefaultReach(Context& context, const nlohmann::json& list) {
+  Reach reach = TRY(ParseReach(list));
+  if (reach.empty()) {
+    return Fail(Code::kInvalid,
+                "the default reach cannot be all; list the netblocks that new namespaces need, or "
+                "set the reach of a single namespace");
+  }
+  TRY(context.store.namespaces.SetDefaultReach(reach));
+  WakeAll(context);
+  return reach;
 }
 
 Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_t seconds) {

@@ -35,6 +35,8 @@ Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann
 
 Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
                                const nlohmann::json& reach);
+/// Sets the list that new namespaces copy, and returns it. It cannot allow everything.
+Result<Reach> SetDefaultReach(Context& context, const nlohmann::json& list);
 
 /// 0 ends the setting.
 Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_t seconds);

@@ -16,6 +16,7 @@
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/stop_times.h"
 #include "node/store/networks/lan_rules.h"
+#include "node/store/nodes/cluster_store.h"
 #include "node/store/select.h"
 
 namespace sf::store {
@@ -134,12 +135,16 @@ Result<void> DisownDeleted(Session& session, const NamespaceId& name) {
   return {};
 }
 
+std::string ToColumn(const Reach& reach) { return fmt::to_string(fmt::join(reach, " ")); }
+
 Result<void> InsertNamespace(Session& session, const NamespaceId& name) {
   TRY(session.Execute("DELETE FROM namespaces WHERE name = ? AND state = 'deleted'", name));
+  const auto setting =
+      TRY(session.Query("SELECT value FROM cluster WHERE name = ?", kDefaultReach));
   const auto inserted = session.Execute(
-      "INSERT INTO namespaces (name, state, metadata, updated_at)"
-      " VALUES (?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
-      name);
+      "INSERT INTO namespaces (name, state, metadata, reach, updated_at)"
+      " VALUES (?, 'created', '{}', ?, UNIX_TIMESTAMP(NOW(6)))",
+      name, ToColumn(DefaultReach(setting.empty() ? "" : setting[0].Text(0))));
   if (!inserted && inserted.error().code == Code::kConflict)
     return Fail(Code::kConflict, "namespace {} already exists", name);
   if (!inserted) return tl::unexpected(inserted.error());
@@ -399,7 +404,7 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     for (const NamespaceId& one : TRY(LockFamily(session, name, "reach"))) {
       TRY(session.Execute("UPDATE namespaces SET reach = ?, version = version + 1 WHERE name = ?",
-                          fmt::format("{}", fmt::join(reach, " ")), one));
+                          ToColumn(reach), one));
       TRY(CheckReachHolds(session, one));
       TRY(session.Execute(
           "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
@@ -408,6 +413,35 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
     }
     return {};
   });
+}
+
+Result<void> NamespaceStore::SetDefaultReach(const Reach& reach) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(
+        session.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)"
+                        " ON DUPLICATE KEY UPDATE value = VALUES(value)",
+                        kDefaultReach, ToColumn(reach)));
+    return Record(session, kSystemNamespace, "default reach set: " + ReachView(reach).dump());
+  });
+}
+
+Result<Reach> NamespaceStore::ReachOf(const NamespaceId& name) const {
+  Reach reach;
+  for (const Row& row : TRY(database_.Query("SELECT reach FROM namespaces WHERE name = ?", name)))
+    TRY(ReadColumn(row, 0, reach));
+  return reach;
+}
+
+// SetReach() stores an empty text for everything, so NULL means that nobody has chosen.
+Result<std::vector<NamespaceId>> NamespaceStore::ListWithoutReach() const {
+  std::vector<NamespaceId> names;
+  for (const Row& row : TRY(database_.Query(
+           "SELECT n.name FROM namespaces n LEFT JOIN namespace_children c ON c.namespace = n.name"
+           " WHERE n.state = 'created' AND n.reach IS NULL AND c.parent IS NULL AND n.name <> ?"
+           " ORDER BY n.name",
+           kSystemNamespace)))
+    names.emplace_back(row.Text(0));
+  return names;
 }
 
 // The same value changes nothing, or a script that repeats it would keep all instances running.

@@ -65,6 +65,11 @@ class NamespaceStore {
   /// For each namespace with a budget, its children.
   Result<std::map<NamespaceId, std::set<NamespaceId>>> Children() const;
 
+  Result<Reach> ReachOf(const NamespaceId& name) const;
+  /// Returns the tenants of older releases whose reach was never set, without their children.
+  Result<std::vector<NamespaceId>> ListWithoutReach() const;
+  /// Sets the list that new namespaces copy.
+  Result<void> SetDefaultReach(const Reach& reach);
   /// Also sets that of its children. kConflict for a child.
   Result<void> SetReach(const NamespaceId& name, const Reach& reach);
   /// Likewise. A new value also sets the stop times of their instances; 0 removes them.

@@ -78,13 +78,16 @@ Result<void> CheckMacIsFreeOnLans(Session& session, const NetworkId& id, const s
 
 Result<void> CheckReachHolds(Session& session, const NamespaceId& name) {
   const auto lans = TRY(session.Query(
-      "SELECT n.name FROM networks n JOIN namespaces s ON s.name = n.namespace"
+      "SELECT n.name, s.reach FROM networks n JOIN namespaces s ON s.name = n.namespace"
       " WHERE s.name = ? AND s.reach <> '' AND n.lan IS NOT NULL AND n.state <> 'deleted'",
       name));
   if (lans.empty()) return {};
+  Reach reach;
+  TRY(ReadColumn(lans[0], 1, reach));
+  if (std::ranges::count(reach, kInternet) > 0) return {};
   return Fail(Code::kConflict,
-              "namespace {} cannot have both a reach list and the LAN network {}, which has no "
-              "gateway that could enforce the list",
+              "namespace {} cannot have both a reach without internet and the LAN network {}, "
+              "which has no gateway that could enforce the list",
               name, lans[0].Text(0));
 }
 

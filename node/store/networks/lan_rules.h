@@ -22,7 +22,8 @@ Result<void> CheckRangeIsFree(Session& session, const NetworkId& id, const Lan& 
 /// kConflict if another network on a LAN has this MAC address, because they may share a segment.
 Result<void> CheckMacIsFreeOnLans(Session& session, const NetworkId& id, const std::string& mac);
 
-/// kConflict if a namespace has both a network on a LAN and a list of what its guests may reach.
+/// kConflict if a namespace has both a network on a LAN and a reach without the internet. Only the
+/// operator creates such a network, and so opens that LAN on purpose.
 /// Call it after either change, with the namespace locked.
 Result<void> CheckReachHolds(Session& session, const NamespaceId& name);
 

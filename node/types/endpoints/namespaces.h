@@ -97,6 +97,20 @@ inline constexpr Endpoint<ReachRequest, NamespaceView> kSetNamespaceReach = {
      .access = Access::kAdmin,
      .errors = {409}}};
 
+inline constexpr Endpoint<Empty, DefaultReachView> kGetDefaultReach = {
+    {.id = "getDefaultReach",
+     .method = kGet,
+     .path = "/auth/default-reach",
+     .summary = "Get the reach that a new namespace copies",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<DefaultReachView, DefaultReachView> kSetDefaultReach = {
+    {.id = "setDefaultReach",
+     .method = kPut,
+     .path = "/auth/default-reach",
+     .summary = "Set the reach that a new namespace copies. Existing namespaces keep theirs.",
+     .access = Access::kAdmin}};
+
 inline constexpr Endpoint<LimitsRequest, NamespaceView> kSetLimits = {
     {.id = "setLimits",
      .method = kPut,

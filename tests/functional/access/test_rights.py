@@ -29,6 +29,7 @@ OF_PARENTS = {("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"
 ADMIN = OF_PARENTS | {
     ("GET", "/blobs"), ("PUT", "/auth/namespaces/{name}/budget"), ("PUT", "/auth/namespaces/{name}/reach"),
     ("PUT", "/auth/namespaces/{name}/public-ports"), ("PUT", "/auth/namespaces/{name}/stop-after"),
+    ("GET", "/auth/default-reach"), ("PUT", "/auth/default-reach"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),

@@ -22,7 +22,7 @@ OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/
           "/auth/namespaces/{name}/reach", "/images/{name}", "/auth/namespaces/{name}/public-ports",
           "/instances/{ref}/public-ports", "/instances/{ref}/password", "/devices", "/client", "/usage",
           "/instances/{ref}/remove-key", "/instances/{ref}/restricted-ports",
-          "/instances/{ref}/tags", "/auth/namespaces/{name}/stop-after",
+          "/instances/{ref}/tags", "/auth/namespaces/{name}/stop-after", "/auth/default-reach",
           "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo", "/named-snapshots")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 

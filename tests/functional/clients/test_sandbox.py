@@ -65,6 +65,7 @@ class Sandbox(SfTest):
         self.assertEqual((1, [str(n) for n in range(1, 5001)]), (refused["return-code"], refused["stdout"].split()))
         self.assertIn("refused", refused["stderr"])
 
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach", {"reach": None})
         self.sf("network", "reach", "isolated", "all")
         process = self.start_script(f"for i in $(seq 300); do {fetch} >/dev/console && break; sleep 1; done; sleep 900")
         uuid, = wait_for(self.sandboxes, BOOT, "a VM is taken")

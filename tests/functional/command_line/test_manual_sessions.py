@@ -253,6 +253,7 @@ class Sessions(ThreeNodes):
 
     def test_sharing(self):
         self.forget_namespaces("ops", "team1")
+        self.addCleanup(self.type, "sf namespace default-reach internet")
         self.follow(manual.page("sharing.md"))
 
     def test_delegation(self):

@@ -18,6 +18,8 @@ class Docker(DebianTest):
     release = "13-docker"
 
     def test_a_container_downloads_from_a_server_that_hears_no_icmp(self) -> None:
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach",
+                        {"reach": ["internet", self.bed.settings["BED_INFRA"]]})
         self.addCleanup(self.shell, "sf group delete ci")
         self.shell(f"sf group create ci {self.debian} --async continue")
         member, = wait_for(lambda: self.client.call("GET", "/instances"), 60, "the member exists")

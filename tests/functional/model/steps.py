@@ -24,6 +24,7 @@ WITHOUT_STEP = {
     "libvirt's test driver cannot do it: test_lifecycle": (
         "POST /instances/{ref}/reboothard", "POST /instances/{ref}/rebootsoft", "POST /instances/{ref}/poweroffsoft"),
     "changes the nodes that all histories share: tests/package/test_life.py": ("POST /join", "DELETE /nodes/{name}"),
+    "changes the list that all histories share: test_image_reach": ("PUT /auth/default-reach",),
     "shows an artifact to all namespaces on purpose: test_rights": (
         "POST /artifacts/{ref}/share", "POST /artifacts/{ref}/unshare"),
     "only changes the file of an unfinished upload: test_uploads": ("POST /upload/{uuid}/truncate/{offset}",),

@@ -282,6 +282,7 @@ class Lan(SfCommands, LanNodes):
         reach = {"reach": ["example.com"]}
         self.assertIn("LAN", self.admin.refused(409, "PUT", "/networks/lan/reach", reach))
         self.assertIn("LAN", self.admin.refused(409, "PUT", "/auth/namespaces/team/reach", reach))
+        self.admin.call("PUT", "/auth/namespaces/team/reach", {"reach": ["internet", "10.0.5.7"]})
         self.admin.call("PUT", "/auth/namespaces/strangers/reach", reach)
         self.assertIn("reach", self.admin.refused(409, "POST", "/networks", others))
         self.assertIn("LAN", self.admin.refused(400, "POST", "/networks/lan/route"))

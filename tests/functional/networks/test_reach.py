@@ -152,6 +152,10 @@ class Reach(Guarded):
         self.addCleanup(holder.start)
         wait_for(lambda: self.serving(network) is other and self.reaches("more.example"), 30, "another node serves")
         self.assertFalse(self.reaches("good.example") or self.pings("job", NAMES["bad.example"]))
+        other.client().call("PUT", "/auth/namespaces/team/reach", {"reach": ["internet"]})
+        wait_for(lambda: self.look_up("good.example", LISTED) == NAMES["good.example"], 20,
+                 "a public name server answers")
+        self.assertFalse(self.reaches("private.good.example"))
         other.client().call("PUT", "/auth/namespaces/team/reach", {"reach": None})
         wait_for(lambda: self.reaches("bad.example"), 20, "all is open again")
 

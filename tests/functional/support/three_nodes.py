@@ -62,11 +62,12 @@ class ThreeNodes(unittest.TestCase):
     @classmethod
     def make_team(cls):
         """Creates the namespaces team, for clients of the nodes, and
-        strangers, with the same key."""
+        strangers, with the same key. They reach everything, because the tests' outside has private addresses."""
         cls.admin = cls.nodes[0].client()
         for name in ("team", "strangers"):
             cls.admin.call("POST", "/auth/namespaces",
                            {"namespace": name, "key_name": "k", "key": "secret"})
+            cls.admin.call("PUT", f"/auth/namespaces/{name}/reach", {"reach": None})
         cls.here, *cls.others = [node.client("team", "secret") for node in cls.nodes]
 
     def setUp(self):

@@ -87,6 +87,26 @@ TEST_CASE("ParseSources: only the word all lifts a limit") {
   }
 }
 
+TEST_CASE("Reach: the cluster's list is the internet until it is set") {
+  CHECK(sf::DefaultReach("") == sf::Reach{sf::kInternet});
+  CHECK(sf::DefaultReach("-") == sf::Reach{sf::kNoReach});
+  CHECK(sf::DefaultReach("10.0.0.5/32 @internet") == sf::Reach{"10.0.0.5/32", sf::kInternet});
+}
+
+TEST_CASE("Reach: only a netblock of its family allows a private address") {
+  for (const char* address : {"10.0.0.5", "100.64.0.1", "fd00::5"}) {
+    CAPTURE(address);
+    CHECK(sf::AllowsAddress({}, address));
+    CHECK_FALSE(sf::AllowsAddress({sf::kInternet, "example.com"}, address));
+    CHECK_FALSE(sf::AllowsAddress({sf::kNoReach}, address));
+  }
+  CHECK(sf::AllowsAddress({sf::kInternet}, "192.0.2.1"));
+  CHECK(sf::AllowsAddress({sf::kInternet}, "2001:db8::1"));
+  CHECK(sf::AllowsAddress({"10.0.0.0/24"}, "10.0.0.5"));
+  CHECK(sf::AllowsAddress({"fd00::/8"}, "fd00::5"));
+  CHECK_FALSE(sf::AllowsAddress({"10.0.0.0/24", "::/0"}, "10.0.1.5"));
+}
+
 TEST_CASE("ParseSources: a list has up to 64 entries") {
   json list;
   while (list.size() < sf::kMaxSources) list.push_back(fmt::format("10.0.{}.0/25", list.size()));
