@@ -23,6 +23,7 @@ sf_library(sf_images
   upload_files.cc
   user_data.cc
   integrity.cc
+  route.cc
   scrub.cc)
 target_link_libraries(sf_images
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM OpenSSL::Crypto

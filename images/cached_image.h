@@ -22,6 +22,7 @@ struct CachedImage {
   bool fresh = false;        ///< this call has downloaded it
   std::string stale_reason;  ///< not empty: why the source could not confirm the copy
   std::string no_disk = {};  ///< not empty: why it is no disk image; `path` is unchanged
+  Route route = {};          ///< by which its URL last answered
 };
 
 }  // namespace sf::images

@@ -91,6 +91,15 @@ Result<void> JudgeUnlisted(const HttpTarget& target, const std::string& text,
 
 }  // namespace
 
+std::string PlainAddress(const std::string& text) {
+  static const AddressBlock ipv4 = AddressBlock::Parse("0.0.0.0/0").value();
+  const auto parsed = ParseAnyAddress(text);
+  if (!parsed) return text;
+  const AnyAddress bytes = WithoutNat64(*parsed);
+  if (!ipv4.Contains(bytes)) return text;
+  return fmt::format("{}.{}.{}.{}", bytes[12], bytes[13], bytes[14], bytes[15]);
+}
+
 Result<ServerList> ServerList::Parse(const std::vector<std::string>& entries) {
   ServerList list;
   for (const std::string& entry : entries) {

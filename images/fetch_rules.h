@@ -31,6 +31,9 @@ class ServerList {
   std::vector<Block> blocks_;
 };
 
+/// Returns the IPv4 address that an IPv6 one stands for, or else `text`.
+std::string PlainAddress(const std::string& text);
+
 /// The operator's rules for the sources of images. Servers in `deny` are never contacted, and those
 /// in `allow` may be. All others may be, except nodes and reserved addresses, such as loopback.
 struct FetchRules {

@@ -49,6 +49,19 @@ bool IsVerdict(Code code) {
   return code == Code::kInvalid || code == Code::kCorrupt || code == Code::kTooLarge;
 }
 
+/// Returns `limits` with a guard that also asks `check`, and adds each accepted server to `route`.
+TransferLimits NotingRoute(TransferLimits limits, const ImageCache::CheckRoute& check,
+                           Route& route) {
+  limits.guard = [rules = limits.guard, &check, &route](const HttpTarget& target) -> Result<void> {
+    if (rules) TRY(rules(target));
+    Route longer = ExtendRoute(route, target);
+    TRY(check(longer));
+    route = std::move(longer);
+    return {};
+  };
+  return limits;
+}
+
 /// Closes the file at the end, because removing an open file frees no space.
 Result<Transferred> TransferTo(const fs::path& path, const ImageUrl& image,
                                const std::optional<UrlRecord>& held, Readers readers,
@@ -74,12 +87,12 @@ Result<void> ImageCache::Recover() {
 }
 
 Result<CachedImage> ImageCache::Fetch(const ImageUrl& image, const Progress& progress,
-                                      const std::stop_token& stop) {
+                                      const std::stop_token& stop, const CheckRoute& check) {
   if (auto found = TakeIfFresh(image)) return *std::move(found);
   const auto fetch = [&](const Progress& shared) -> Result<CachedImage> {
     // Another request's fetch may have ended since the first look.
     if (auto found = TakeIfFresh(image)) return *std::move(found);
-    return FetchOrKeep(image, shared, stop);
+    return FetchOrKeep(image, shared, stop, check);
   };
   return fetches_.Run(image, fetch, progress, stop);
 }
@@ -92,15 +105,21 @@ std::optional<CachedImage> ImageCache::TakeIfFresh(const ImageUrl& image) {
 }
 
 Result<CachedImage> ImageCache::FetchOrKeep(const ImageUrl& image, const Progress& progress,
-                                            const std::stop_token& stop) {
+                                            const std::stop_token& stop, const CheckRoute& check) {
   // If the requested digest is not here, there is no copy, whatever the URL led to before.
   std::optional<UrlRecord> held;
   if (!image.pinned()) {
     const std::lock_guard lock(mutex_);
     held = index_.FindUrl(image.url);
   }
-  Result<CachedImage> fetched = FetchNow(image, held, progress, stop);
-  if (fetched || !held || stop.stop_requested()) return fetched;
+  // A server must not confirm a copy that came by a forbidden route, but may send the file itself.
+  if (held && check && !held->route.empty() && !check(held->route)) held.reset();
+  Result<void> permitted;
+  Result<CachedImage> fetched = FetchNow(image, held, progress, stop, [&](const Route& route) {
+    if (check) permitted = check(route);
+    return permitted;
+  });
+  if (fetched || !held || !permitted || stop.stop_requested()) return fetched;
 
   const std::lock_guard lock(mutex_);
   std::optional<CachedImage> copy = FindDigestLocked(held->sha256);
@@ -108,12 +127,14 @@ Result<CachedImage> ImageCache::FetchOrKeep(const ImageUrl& image, const Progres
   index_.NoteChecked(image.url, UnixNow());
   index_.Touch(held->sha256, UnixNow());
   copy->stale_reason = fetched.error().message;
+  copy->route = held->route;
   return *std::move(copy);
 }
 
 Result<CachedImage> ImageCache::FetchNow(const ImageUrl& image,
                                          const std::optional<UrlRecord>& held,
-                                         const Progress& progress, const std::stop_token& stop) {
+                                         const Progress& progress, const std::stop_token& stop,
+                                         const CheckRoute& check) {
   const Scratch scratch = TRY(Scratch::Make(NewScratch()));
   const fs::path part = scratch / "image.part";
   const fs::path unpacked = scratch / "image.unpacked";
@@ -122,9 +143,10 @@ Result<CachedImage> ImageCache::FetchNow(const ImageUrl& image,
     unpacking = DecompressWhileWritten(std::move(growing), std::move(file), unpacked,
                                        limits_.disk.max_unpacked_bytes, stop, limits_.disk.room);
   };
+  Route route;
   const Transferred body =
       TRY(TransferTo(part, image, held, {.sha512 = image.sha512.has_value(), .other = unpack},
-                     limits_.transfer, progress, stop));
+                     NotingRoute(limits_.transfer, check, route), progress, stop));
 
   UrlRecord record{image.url, body.validators, body.sha256, UnixNow()};
   if (body.not_modified) {
@@ -141,16 +163,18 @@ Result<CachedImage> ImageCache::FetchNow(const ImageUrl& image,
                        fmt::format("image {}: {}", image.url, admitted.error().message)};
     // If the source had an image before, it is broken now, and this is no other kind of file.
     if (held || files_ == nullptr || !IsVerdict(why.code)) return tl::unexpected(why);
-    return KeepAsFile(body, part, why);
+    return KeepAsFile(body, part, why, route);
   }
   const std::lock_guard lock(mutex_);
-  record.checked_at = UnixNow();  // Unpacking it may have taken minutes.
+  record.checked_at = UnixNow();                   // Unpacking it may have taken minutes.
+  if (record.route.empty()) record.route = route;  // A confirmed copy keeps the route it came by.
   index_.PutUrl(record);
   index_.Touch(record.sha256, UnixNow());
   std::optional<CachedImage> found = FindDigestLocked(record.sha256);
   if (!found)
     return Fail(Code::kConflict, "image {}: it was removed from the cache meanwhile", image.url);
   found->fresh = !body.not_modified;
+  found->route = record.route;
   return *std::move(found);
 }
 
@@ -210,7 +234,7 @@ Result<void> ImageCache::Admit(const Transferred& body, const fs::path& part, bo
 }
 
 Result<CachedImage> ImageCache::KeepAsFile(const Transferred& body, const fs::path& part,
-                                           const Error& why) {
+                                           const Error& why, const Route& route) {
   std::error_code error;
   if (!fs::exists(part, error)) return tl::unexpected(why);
   const fs::path place = files_->NewPart();
@@ -226,7 +250,8 @@ Result<CachedImage> ImageCache::KeepAsFile(const Transferred& body, const fs::pa
                      .fetched_at = UnixNow(),
                      .fresh = true,
                      .stale_reason = {},
-                     .no_disk = why.message};
+                     .no_disk = why.message,
+                     .route = route};
 }
 
 Result<void> ImageCache::Keep(const ImageRecord& record, const fs::path& file) {
@@ -417,13 +442,18 @@ std::uint64_t ImageCache::SpaceOf(const ImageRecord& record) const {
 }
 
 std::optional<CachedImage> ImageCache::FindLocked(const ImageUrl& image) const {
-  if (image.sha256) return FindDigestLocked(*image.sha256);
-  if (image.sha512) {
-    const auto pinned = index_.FindSha512(*image.sha512);
-    return pinned ? FindDigestLocked(pinned->sha256) : std::nullopt;
-  }
   const auto record = index_.FindUrl(image.url);
-  return record ? FindDigestLocked(record->sha256) : std::nullopt;
+  std::optional<CachedImage> found;
+  if (image.sha256) {
+    found = FindDigestLocked(*image.sha256);
+  } else if (image.sha512) {
+    if (const auto pinned = index_.FindSha512(*image.sha512))
+      found = FindDigestLocked(pinned->sha256);
+  } else if (record) {
+    found = FindDigestLocked(record->sha256);
+  }
+  if (found && record) found->route = record->route;
+  return found;
 }
 
 std::optional<CachedImage> ImageCache::FindDigestLocked(const std::string& sha256) const {

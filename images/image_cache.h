@@ -52,9 +52,14 @@ class ImageCache {
   /// Call this once, first: removes what a crash left, and reads the index.
   Result<void> Recover();
 
+  /// Gets the route of a download before each connection, which its error prevents. The cached
+  /// copy is no substitute then, because the source has not failed.
+  using CheckRoute = std::function<Result<void>(const Route&)>;
+
   /// Calls `progress` on this thread. `stop` ends this call only: others that want the URL go on.
+  /// `check` applies only if this call downloads, so callers must also judge the result's route.
   Result<CachedImage> Fetch(const ImageUrl& image, const Progress& progress,
-                            const std::stop_token& stop);
+                            const std::stop_token& stop, const CheckRoute& check = {});
 
   /// Adds an image whose file another node has made. `bring` writes the file to the given path,
   /// verifies its digest, and returns its record. The file is then checked like any untrusted one.
@@ -109,9 +114,10 @@ class ImageCache {
   /// Returns the image if its source need not be asked, and notes its use.
   std::optional<CachedImage> TakeIfFresh(const ImageUrl& image);
   Result<CachedImage> FetchOrKeep(const ImageUrl& image, const Progress& progress,
-                                  const std::stop_token& stop);
+                                  const std::stop_token& stop, const CheckRoute& check);
   Result<CachedImage> FetchNow(const ImageUrl& image, const std::optional<UrlRecord>& held,
-                               const Progress& progress, const std::stop_token& stop);
+                               const Progress& progress, const std::stop_token& stop,
+                               const CheckRoute& check);
   /// Adds what was fetched as an image. `unpacking`: what unpacking it meanwhile came to.
   Result<void> AdmitFetched(const Transferred& body, const std::filesystem::path& part,
                             const std::filesystem::path& unpacked,
@@ -123,7 +129,7 @@ class ImageCache {
                      const DiskLimits& limits, const std::stop_token& stop);
   /// Stores the fetched data at `part` unchanged. `why` is the reason why it is no disk image.
   Result<CachedImage> KeepAsFile(const Transferred& body, const std::filesystem::path& part,
-                                 const Error& why);
+                                 const Error& why, const Route& route);
   Result<void> Unpack(const CachedImage& image, const std::stop_token& stop);
   /// The path of a new directory for one incoming file.
   std::filesystem::path NewScratch();

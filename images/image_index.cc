@@ -77,6 +77,7 @@ void ListFields(UrlRecord& record, auto field) {
   field("last_modified", record.validators.last_modified, kRequired);
   field("sha256", record.sha256, kRequired);
   field("checked_at", record.checked_at, kRequired);
+  field("route", record.route);
 }
 
 UnixTime UnixNow() {

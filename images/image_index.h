@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "images/route.h"
 #include "images/transfer.h"
 #include "node/base/result.h"
 
@@ -37,6 +38,7 @@ struct UrlRecord {
   Validators validators;
   std::string sha256;
   UnixTime checked_at = 0;
+  Route route = {};
 };
 
 /// The index of the cache: which digests and URLs it has. It is kept in memory, and for the next

@@ -41,6 +41,7 @@ sf_library(sf_daemon
   daemon/new_secrets.cc
   daemon/disk_probe.cc
   daemon/health_values.cc
+  daemon/reach_notices.cc
   daemon/job_scheduler.cc
   daemon/schedule.cc
   daemon/pending_updates.cc)

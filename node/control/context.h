@@ -25,6 +25,10 @@ using Wake = std::function<void(const NodeId&)>;
 /// Has a node fetch the image at a URL for a namespace, or inspect the blob of a BlobSource().
 using FetchImage = std::function<Result<void>(const NamespaceId&, const std::string& url)>;
 
+/// Returns kInvalid if the image at a URL is known to be outside the reach of a namespace.
+using CheckImage =
+    std::function<Result<void>(const store::Store&, const NamespaceId&, const std::string& url)>;
+
 /// Holds all that the functions of this folder use.
 ///
 /// Thread: HTTP or worker (blocks).
@@ -35,6 +39,7 @@ struct Context {
   ReadCluster cluster = {};
   Wake wake = {};
   FetchImage fetch_image = {};
+  CheckImage check_image = {};
   bool shares_ports = false;  ///< All networks publish their ports at one address.
   bool gives_agent = true;    ///< This is the option GUEST_AGENT.
   Architecture architecture = Architecture::kAmd64;  ///< All guests have this one.

@@ -161,6 +161,8 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   if (const std::string which = networks.addresses.conflicts(); cluster.serving && !which.empty())
     values.findings.push_back(
         {&health::kAddressConflict, "another host answers for floating addresses", which});
+  const auto reach_notices = core.reach_notices.Read();
+  values.findings.insert(values.findings.end(), reach_notices->begin(), reach_notices->end());
   AddUpdateFindings(*core.updates.Read(), values.findings);
   if (const std::string why = front.notifier.problem(); !why.empty())
     values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});

@@ -63,6 +63,11 @@ compute::PowerControl::Options ToPowerOptions(Core& core, compute::Hypervisor& h
           .period = compute::PowerControl::kRepeatPeriod / TestSpeedup()};
 }
 
+/// The file was checked at the start.
+images::ShortNames ShortNamesOf(const Core& core) {
+  return *images::ReadShortNames(core.templates, core.config.guest_architecture);
+}
+
 }  // namespace
 
 FileParts::FileParts(Core& core, const api::Wake& wake)
@@ -72,6 +77,11 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
                 core.config, [&core] { return AddressesOfNodes(core); },
                 [this](std::uint64_t bytes) { return shelf.EnsureRoom(bytes); }),
             &blobs),
+      access({.self = core.self,
+              .rows = core.rows,
+              .allowed = core.config.image_rules.allow,
+              .short_names = ShortNamesOf(core),
+              .publish_address = core.config.publish_address}),
       uploads(core.config.storage_path / "blobs/uploads",
               {core.config.upload_max_bytes, [this] { return shelf.KeptFree(); }},
               [this](std::uint64_t bytes) { (void)shelf.MakeRoom(bytes); }),
@@ -93,6 +103,7 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
       fetcher({.self = core.self,
                .store = *core.store,
                .cache = cache,
+               .access = access,
                .shelf = shelf,
                .copier = copier,
                .cluster = core.view,
@@ -193,6 +204,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                .store = *core.store,
                .rows = core.rows,
                .cache = files.cache,
+               .access = files.access,
                .shelf = files.shelf,
                .disposal = files.disposal,
                .hypervisor = hypervisor,
@@ -254,22 +266,24 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
                    const api::Wake& wake)
-    : control{.store = *core.store,
-              .rows = core.rows,
-              // The file was checked at the start.
-              .short_names =
-                  *images::ReadShortNames(core.templates, core.config.guest_architecture),
-              .cluster = core.view,
-              .wake = wake,
-              .fetch_image =
-                  [&core, wake](const NamespaceId& owner, const std::string& url) {
-                    return control::RequestImage(
-                        *core.store, NodeForImages(*core.view(), core.self), wake, owner, url);
-                  },
-              .shares_ports = core.config.publish_address.has_value(),
-              .gives_agent = core.config.guest_agent,
-              .architecture = core.config.guest_architecture,
-              .lost_grace = core.config.node_lost_grace},
+    : control{
+          .store = *core.store,
+          .rows = core.rows,
+          .short_names = ShortNamesOf(core),
+          .cluster = core.view,
+          .wake = wake,
+          .fetch_image =
+              [&core, wake](const NamespaceId& owner, const std::string& url) {
+                return control::RequestImage(*core.store, NodeForImages(*core.view(), core.self),
+                                             wake, owner, url);
+              },
+          .check_image =
+              [&files](const store::Store& store, const NamespaceId& owner,
+                       const std::string& url) { return files.access.Check(store, owner, url); },
+          .shares_ports = core.config.publish_address.has_value(),
+          .gives_agent = core.config.guest_agent,
+          .architecture = core.config.guest_architecture,
+          .lost_grace = core.config.node_lost_grace},
       api({.store = *core.store,
            .rows = core.rows,
            .control = control,

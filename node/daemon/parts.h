@@ -67,6 +67,7 @@ struct Core : Ground {
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
   Published<PendingUpdates> updates;
+  Published<health::Findings> reach_notices;
   Published<net::Uplink> uplink;  ///< `config` has only the values of the start.
   UncleanStarts unclean_starts{config.storage_path};
   std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
@@ -87,6 +88,7 @@ struct FileParts {
 
   images::BlobFiles blobs;
   images::ImageCache cache;
+  const reconcile::ImageAccess access;
   images::UploadFiles uploads;
   const api::PeerBlobs peers;
   images::ArrivingFiles arriving;

@@ -7,6 +7,7 @@
 #include "node/base/pause.h"
 #include "node/base/test_point.h"
 #include "node/daemon/daemon.h"
+#include "node/daemon/reach_notices.h"
 #include "node/health/conditions.h"
 #include "node/health/judge_rows.h"
 #include "node/store/backup_schedule.h"
@@ -124,6 +125,14 @@ void Daemon::AddHealthJobs() {
              [this]() -> Result<void> {
                if (health::LacksFirstBackup(core_.rows.Last()->cluster))
                  core_.deserves_backup = TRY(store::DeservesBackup(core_.store->database));
+               return {};
+             })
+      .Wake();
+  jobs_
+      .Every(60s / TestSpeedup(), {.name = "reach of tenants"},
+             [this]() -> Result<void> {
+               core_.reach_notices.Write(
+                   TRY(FindReachNotices(*core_.store, *core_.rows.Last(), files_.access)));
                return {};
              })
       .Wake();

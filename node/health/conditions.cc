@@ -69,6 +69,8 @@ constexpr const Condition* kConditions[] = {
     &kOverloaded,
     &kDiskSlow,
     &kFewFloatingAddresses,
+    &kImageServerBlocked,
+    &kReachNotChosen,
     &kRestartDue,
     &kRebootDue,
 };

@@ -270,6 +270,23 @@ inline constexpr Condition kFewFloatingAddresses{
     .is_notice = true,
     .is_cluster_wide = true};
 
+inline constexpr Condition kReachNotChosen{
+    .name = "ReachNotChosen",
+    .remedy =
+        "Run `sf namespace reach NAME internet` for each, with the netblocks that it needs, or "
+        "choose `all`. The list is updated once a minute.",
+    .is_notice = true,
+    .is_cluster_wide = true};
+
+inline constexpr Condition kImageServerBlocked{
+    .name = "ImageServerBlocked",
+    .remedy =
+        "New instances and group members cannot use these images. Add the addresses to the list of "
+        "`sf namespace reach`, or to IMAGE_ALLOW on all nodes. The list is updated once a minute.",
+    .is_notice = true,
+    .is_cluster_wide = true,
+    .tenant_can_cause = true};
+
 inline constexpr Condition kGuestsEmulated{
     .name = "GuestsEmulated",
     .remedy =

@@ -396,7 +396,8 @@ std::vector<ConfigOption> ImageOptions() {
       {"IMAGE_STALL_TIMEOUT", "SECONDS", "A download that receives no data for this time fails.",
        "30", Seconds(&Config::image_stall_timeout, 1, 86400)},
       {"IMAGE_ALLOW", "SERVERS",
-       "Servers from which images may be fetched even if they are this host, another node, "
+       "Servers from which all namespaces may fetch images, even if they are private, this host, "
+       "another node, "
        "or\nlink-local: host names, *.example.com for all names below it, addresses and netblocks, "
        "separated\nby commas. A host name is allowed whatever its address is.",
        "", Servers(&images::FetchRules::allow)},

@@ -3,6 +3,7 @@
 sf_library(sf_protocols
   bell.cc
   curl_handle.cc
+  host_lookup.cc
   http_client.cc
   http_tunnel.cc
   local_api.cc

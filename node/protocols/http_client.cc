@@ -14,6 +14,7 @@
 #include "node/base/descriptor_flags.h"
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
+#include "node/protocols/host_lookup.h"
 #include "node/protocols/unix_address.h"
 
 namespace sf {
@@ -105,11 +106,18 @@ std::string ToText(const sockaddr& address) {
   return text.data();
 }
 
-bool Guarded(Exchange& exchange, std::string address) {
+int PortOf(const sockaddr& address) {
+  return ntohs(address.sa_family == AF_INET6
+                   ? reinterpret_cast<const sockaddr_in6&>(address).sin6_port
+                   : reinterpret_cast<const sockaddr_in&>(address).sin_port);
+}
+
+bool Guarded(Exchange& exchange, std::string address, bool through_proxy) {
   const char* url = nullptr;
   curl_easy_getinfo(exchange.curl, CURLINFO_EFFECTIVE_URL, &url);
   if (url == nullptr) url = "";
-  HttpTarget target{WithoutCredentials(url), PartOfUrl(url, CURLUPART_HOST), std::move(address)};
+  HttpTarget target{WithoutCredentials(url), PartOfUrl(url, CURLUPART_HOST), std::move(address),
+                    through_proxy};
   Result<void> judged = Fail(Code::kInvalid, "{}: the URL has no host", target.url);
   if (!target.host.empty()) judged = (*exchange.guard)(target);
   if (judged) return true;
@@ -119,19 +127,20 @@ bool Guarded(Exchange& exchange, std::string address) {
 
 /// libcurl connects to the address that it passes here, so it cannot change after the check.
 curl_socket_t OnOpenSocket(void* context, curlsocktype, curl_sockaddr* to) noexcept {
-  std::string address = ToText(to->addr);
+  const std::string address = ToText(to->addr);
   auto& exchange = *static_cast<Exchange*>(context);
-  if (address.empty() || !Guarded(exchange, std::move(address))) return CURL_SOCKET_BAD;
+  if (address.empty() || !Guarded(exchange, address, IsProxy(address, PortOf(to->addr))))
+    return CURL_SOCKET_BAD;
   exchange.connecting = true;
   return OpenSocket(to->family, to->socktype, to->protocol);
 }
 
 /// A connection that exists already, especially to a proxy, can be used for other hosts as well.
-int OnRequest(void* context, char*, char*, int, int) noexcept {
+int OnRequest(void* context, char* address, char*, int port, int) noexcept {
   auto& exchange = *static_cast<Exchange*>(context);
   exchange.connecting = false;
   exchange.refused.reset();  // It was about other addresses of this host.
-  return Guarded(exchange, {}) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+  return Guarded(exchange, {}, IsProxy(address, port)) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
 Result<Slist> ToSlist(const HttpHeaders& headers) {

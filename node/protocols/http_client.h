@@ -60,9 +60,10 @@ struct HttpRequest {
 
 /// Where a download is about to connect: its own URL, or one to which it was redirected.
 struct HttpTarget {
-  std::string url;      ///< without user name and password
-  std::string host;     ///< of the URL; an address in its usual form, IPv6 in brackets
-  std::string address;  ///< to which it will connect; empty if it is connected already
+  std::string url;             ///< without user name and password
+  std::string host;            ///< of the URL; an address in its usual form, IPv6 in brackets
+  std::string address;         ///< to which it will connect; empty if it is connected already
+  bool through_proxy = false;  ///< the connection leads to a proxy, which resolves `host`
 };
 using HttpGuard = std::function<Result<void>(const HttpTarget&)>;
 

@@ -14,6 +14,7 @@ sf_library(sf_reconcile
   images/blob_shelf.cc
   images/copy_keeper.cc
   images/copy_plan.cc
+  images/image_access.cc
   images/image_fetcher.cc
   images/snapshot_taker.cc
   instances/due_instances.cc

@@ -245,7 +245,7 @@ CREATE TABLE idempotency_keys (
   CONSTRAINT idempotency_keys_ibfk_1 FOREIGN KEY (instance_uuid) REFERENCES instances (uuid) ON DELETE CASCADE
 );
 
--- Steps: 012
+-- Steps: 012 053
 CREATE TABLE image_sources (
   url_hash CHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
   blob_uuid CHAR(36) NOT NULL DEFAULT '',
@@ -253,6 +253,7 @@ CREATE TABLE image_sources (
   last_modified VARBINARY(1024) NOT NULL DEFAULT '',
   checked_at DOUBLE NOT NULL DEFAULT 0,
   asked_by VARCHAR(63) NOT NULL DEFAULT '',
+  route MEDIUMTEXT DEFAULT NULL,
   PRIMARY KEY (url_hash),
   KEY by_asker (asked_by)
 );

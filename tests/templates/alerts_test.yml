@@ -480,6 +480,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="ShakenFistFewFloatingAddresses"}', value: 1}
 
+  - name: the reach of tenants needs a decision
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="ImageServerBlocked"}', values: '1x20'}
+      - {series: 'shakenfist_condition{instance="n1", name="ReachNotChosen"}', values: '1x20'}
+      - {series: 'shakenfist_condition{instance="n2", name="ReachNotChosen"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistImageServerBlocked"}', value: 1}
+          - {labels: '{alertname="ShakenFistReachNotChosen"}', value: 1}
+
   - name: a replica waits for disk space
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ Result<Blob> InspectedBlob(Context& context, const NamespaceId& owner, const Ins
 
 /// A cached copy will do if the source fails, as it does for the build.
 Result<Blob> LastFetched(Context& context, const NamespaceId& owner, const InstanceDisk& disk) {
+  TRY(context.check_image(context.store, owner, disk.url));
   const auto image =
       FindArtifact(context.store.artifacts, Caller::Within(owner), owner, "image", disk.url);
   const Blob* const newest =

@@ -462,6 +462,24 @@ groups:
           description: "Set FLOATING_NETWORK to a larger netblock that contains the current one, and restart sf-node."
           row: "the floating addresses run out"
 
+      - alert: ShakenFistImageServerBlocked
+        expr: max(shakenfist_condition{name="ImageServerBlocked"}) == 1
+        for: 15m
+        labels: {severity: notice}
+        annotations:
+          summary: "groups or images use servers outside their namespace's reach"
+          description: "sf status names the addresses. Add them with sf namespace reach, or to IMAGE_ALLOW."
+          row: "an image server is outside a namespace's reach"
+
+      - alert: ShakenFistReachNotChosen
+        expr: max(shakenfist_condition{name="ReachNotChosen"}) == 1
+        for: 15m
+        labels: {severity: notice}
+        annotations:
+          summary: "tenants of an older release reach everything, including your LAN"
+          description: "sf status names them. Choose a list or all for each, with sf namespace reach."
+          row: "a tenant of an older release reaches everything"
+
       - alert: ShakenFistRestartDue
         expr: shakenfist_condition{name="RestartDue"} == 1
         for: 1h

@@ -75,11 +75,12 @@ class ImageFetcher::ProgressReport {
     const bool with_event = count_++ % kProgressesPerEvent == 0;
     // An error does not matter: the next call writes newer figures.
     (void)artifacts_.RecordProgress(url_, static_cast<std::int64_t>(done),
-                                    static_cast<std::int64_t>(total), with_event, from);
+                                    static_cast<std::int64_t>(total), with_event, from, readers);
   }
 
   NodeId from;         ///< which node the bytes come from; empty: the source
   NodeId copied_from;  ///< which node gave all of them
+  NamespaceScope readers = NamespaceScope::All();
 
  private:
   store::ArtifactStore& artifacts_;
@@ -92,6 +93,7 @@ ImageFetcher::ImageFetcher(Options options)
     : self_(std::move(options.self)),
       store_(options.store),
       cache_(options.cache),
+      access_(options.access),
       shelf_(options.shelf),
       copier_(options.copier),
       cluster_(std::move(options.cluster)) {
@@ -128,16 +130,34 @@ Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_as
   // The node that asked the source before has recorded the answer.
   if (worth_asking) TRY(AskPeers(*source, report, stop));
   if (must_ask) cache_.Expire(source->url);
+  return AskSource(url, *source, report, refresh_asked_us, stop);
+}
+
+Result<void> ImageFetcher::AskSource(const std::string& url, const images::ImageUrl& source,
+                                     ProgressReport& report, std::int64_t refresh_asked_us,
+                                     const std::stop_token& stop) {
+  images::Route tried;
+  Result<ImageAccess::Verdict> verdict;
+  const auto check = [&](const images::Route& route) -> Result<void> {
+    tried = route;
+    verdict = access_.Judge(store_, url, route);
+    if (!verdict) return tl::unexpected(verdict.error());
+    report.readers = verdict->permitted;
+    if (verdict->is_wanted) return {};
+    return Fail(Code::kForbidden, "{}: outside the reach of the namespaces that need it", url);
+  };
   report.from = {};
-  const auto image = cache_.Fetch(*source, std::ref(report), stop);
+  const auto image = cache_.Fetch(source, std::ref(report), stop, check);
   if (stop.stop_requested()) return Fail(Code::kUnavailable, "the fetch of {} was stopped", url);
   if (!image) {
-    ++failed_;
+    if (!verdict) return tl::unexpected(verdict.error());
     log::Warn("image not fetched url={} error={}", url, image.error().message);
-    // The artifact first: a crash in between leaves instances that wait, and the next pass fetches
-    // and fails again for them.
-    TRY(store_.artifacts.RecordFailure(url, image.error().message));
-    return store_.instances.FailWaitingFor(self_, url, image.error().message);
+    const NamespaceScope permitted =
+        tried.empty() ? NamespaceScope::All() : TRY(Enforce(url, tried));
+    // The source has not failed, so the other namespaces have nothing to learn.
+    if (!verdict->is_wanted) return {};
+    ++failed_;
+    return RecordFailure(url, image.error().message, permitted);
   }
   ++(image->fresh ? fetched_ : image->stale_reason.empty() ? confirmed_ : stale_);
   if (image->fresh) {
@@ -147,7 +167,22 @@ Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_as
   if (!image->no_disk.empty()) return RecordFile(url, *image, refresh_asked_us);
   TRY(Record(url, *image, report, refresh_asked_us));
   // The location of the file is recorded already, so a node that reads this finds it there.
-  return Tell(source->url);
+  return Tell(source.url);
+}
+
+Result<NamespaceScope> ImageFetcher::Enforce(const std::string& url, const images::Route& route) {
+  const ImageAccess::Verdict verdict = TRY(access_.Judge(store_, url, route));
+  for (const auto& [name_space, message] : verdict.refused)
+    TRY(RecordFailure(url, message, {name_space}));
+  return verdict.permitted;
+}
+
+// The artifact first: a crash in between leaves instances that wait, and the next pass fetches and
+// fails again for them.
+Result<void> ImageFetcher::RecordFailure(const std::string& url, const std::string& message,
+                                         const NamespaceScope& among) {
+  TRY(store_.artifacts.RecordFailure(url, message, among));
+  return store_.instances.FailWaitingFor(self_, url, message, among);
 }
 
 // Uses what others know as if this node had asked the source itself, even if that is too old to
@@ -163,6 +198,9 @@ Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressRepor
   const auto told = cache_.Told(image.url);
   if (!image.pinned() && told && told->checked_at >= heard_at) return true;
   if (!cache_.FindDigest(known->blob.sha256)) {
+    const ImageAccess::Verdict verdict = TRY(access_.Judge(store_, ToString(image), known->route));
+    if (!verdict.is_wanted) return true;
+    report.readers = verdict.permitted;
     const auto copied = Copy(*known, report, stop);
     if (!copied && copied.error().code == Code::kNotReady) return tl::unexpected(copied.error());
     if (!copied) {
@@ -172,7 +210,11 @@ Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressRepor
   }
   if (image.sha512) cache_.LearnSha512(known->blob.sha256, *image.sha512);
   if (!image.pinned()) {
-    cache_.Learn({image.url, {known->etag, known->last_modified}, known->blob.sha256, heard_at});
+    cache_.Learn({image.url,
+                  {known->etag, known->last_modified},
+                  known->blob.sha256,
+                  heard_at,
+                  known->route});
   }
   return true;
 }
@@ -210,19 +252,21 @@ Result<void> ImageFetcher::Record(const std::string& url, const images::CachedIm
   if (note.empty() && !report.copied_from.empty()) {
     note = fmt::format("image copied from node {}", report.copied_from);
   }
+  const NamespaceScope permitted = TRY(Enforce(url, image.route));
   const BlobLocation here{self_, static_cast<std::int64_t>(image.file_bytes), image.file_sha256};
   TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note, here,
-                                     {refresh_asked_us, image.stale_reason}));
+                                     {refresh_asked_us, image.stale_reason}, permitted));
   return shelf_.RecordHeld();
 }
 
 // In the same order as for a failed fetch, for the same reason.
 Result<void> ImageFetcher::RecordFile(const std::string& url, const images::CachedImage& file,
                                       std::int64_t refresh_asked_us) {
+  const NamespaceScope permitted = TRY(Enforce(url, file.route));
   const Blob blob = TRY(store_.blobs.Store(self_, ToBlob(file)));
   TRY(store_.artifacts.RecordFetched(url, blob, "file fetched; " + file.no_disk, {},
-                                     {refresh_asked_us}));
-  return store_.instances.FailWaitingFor(self_, url, file.no_disk);
+                                     {refresh_asked_us}, permitted));
+  return store_.instances.FailWaitingFor(self_, url, file.no_disk, permitted);
 }
 
 // Also records that the source did not answer. The cached copy is then used for as long as after an
@@ -234,6 +278,7 @@ Result<void> ImageFetcher::Tell(const std::string& url) {
   known.blob.sha256 = told->sha256;
   known.etag = told->validators.etag;
   known.last_modified = told->validators.last_modified;
+  known.route = told->route;
   known.age_s = std::max(0.0, images::UnixNow() - told->checked_at);
   return store_.image_sources.Record(url, known);
 }

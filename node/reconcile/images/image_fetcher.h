@@ -11,13 +11,15 @@
 #include "node/base/metrics.h"
 #include "node/reconcile/images/blob_copier.h"
 #include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/images/image_access.h"
 #include "node/store/store.h"
 
 namespace sf::reconcile {
 
 /// Fetches images to this node and records the result: progress, then a version of the artifact, or
 /// an error of the artifact and of the instances that wait for it. A file that is not a disk image
-/// also becomes a version, and only the waiting instances fail.
+/// also becomes a version, and only the waiting instances fail. Each result goes only to the
+/// namespaces that ImageAccess permits.
 ///
 /// Images that another node has are copied from there. Only one node at a time asks a source.
 /// Meanwhile, others get kNotReady, and later copy the image from that node.
@@ -29,6 +31,7 @@ class ImageFetcher {
     NodeId self;
     store::Store& store;
     images::ImageCache& cache;
+    const ImageAccess& access;
     BlobShelf& shelf;
     BlobCopier& copier;
     ReadCluster cluster;
@@ -69,6 +72,16 @@ class ImageFetcher {
   /// The nodes that are dead, stopped or cannot build, if this node is to fetch in their place.
   std::vector<NodeId> NodesToRelieve() const;
 
+  /// Asks the source, and records the result. It needs the Claim.
+  Result<void> AskSource(const std::string& url, const images::ImageUrl& source,
+                         ProgressReport& report, std::int64_t refresh_asked_us,
+                         const std::stop_token& stop);
+  /// Fails the fetches and instances that may not have a file from `route`. Returns the namespaces
+  /// that may.
+  Result<NamespaceScope> Enforce(const std::string& url, const images::Route& route);
+  Result<void> RecordFailure(const std::string& url, const std::string& message,
+                             const NamespaceScope& among);
+
   Result<void> FetchBlob(const std::string& source, const images::ImageUrl& image, Reread reread,
                          const std::stop_token& stop);
   /// Copies the image of a blob into the cache. kUnavailable: try again later.
@@ -92,6 +105,7 @@ class ImageFetcher {
   const NodeId self_;
   store::Store& store_;
   images::ImageCache& cache_;
+  const ImageAccess& access_;
   BlobShelf& shelf_;
   BlobCopier& copier_;
   const ReadCluster cluster_;

@@ -225,6 +225,17 @@ Result<bool> InstanceBuilder::Runs(const InstanceId& id) const {
   return state && !IsOff(*state);
 }
 
+// The cache may have the image from the fetch of another namespace.
+Result<void> InstanceBuilder::CheckAccess(const NamespaceId& owner, const std::string& url,
+                                          const images::CachedImage& image) const {
+  auto permitted = access_.Check(store_, owner, url, image.route);
+  if (permitted) return {};
+  const Error& error = permitted.error();
+  if (error.code != Code::kInvalid) return Fail(Code::kNotReady, "{}", error.message);
+  TRY(store_.artifacts.RecordFailure(url, error.message, {owner}));
+  return permitted;
+}
+
 Result<InstanceBuilder::Images> InstanceBuilder::FindImages(const Instance& instance) const {
   Images images;
   for (const InstanceDisk& disk : DisksToMake(instance)) {
@@ -232,8 +243,10 @@ Result<InstanceBuilder::Images> InstanceBuilder::FindImages(const Instance& inst
       images.of_disk.emplace_back();
       continue;
     }
-    auto image = cache_.Find(TRY(images::ParseImageSource(disk.url)));
+    const images::ImageUrl source = TRY(images::ParseImageSource(disk.url));
+    auto image = cache_.Find(source);
     if (!image) return Fail(Code::kNotReady, "{} is not in the cache", disk.url);
+    if (!images::BlobOf(source)) TRY(CheckAccess(instance.spec.name_space, disk.url, *image));
     const auto wanted = static_cast<std::uint64_t>(disk.size_gb) * kGigabyte;
     if (disk.size_gb > 0 && wanted < image->virtual_bytes) {
       return Fail(Code::kInvalid, "disk {} is only {} GB, but its image {} needs {} bytes",

@@ -22,6 +22,7 @@
 #include "node/reconcile/agents/guest_flush.h"
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/images/image_access.h"
 #include "node/reconcile/steps.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
@@ -65,6 +66,7 @@ class InstanceBuilder {
     store::Store& store;
     store::CurrentPicture& rows;
     images::ImageCache& cache;
+    const ImageAccess& access;
     BlobShelf& shelf;
     Disposal& disposal;
     compute::Hypervisor& hypervisor;
@@ -79,6 +81,7 @@ class InstanceBuilder {
         store_(options.store),
         rows_(options.rows),
         cache_(options.cache),
+        access_(options.access),
         shelf_(options.shelf),
         disposal_(options.disposal),
         hypervisor_(options.hypervisor),
@@ -142,6 +145,9 @@ class InstanceBuilder {
   Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
   Result<Network> FindNetwork(const NetworkId& id) const;
   Result<Images> FindImages(const Instance& instance) const;
+  /// kInvalid if `owner` may not have the image. kNotReady: the database could not tell.
+  Result<void> CheckAccess(const NamespaceId& owner, const std::string& url,
+                           const images::CachedImage& image) const;
   /// Records what only the images tell: the room that disks take, and which of them are CDs.
   Result<void> FitDisks(Instance& instance, const Images& images);
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
@@ -173,6 +179,7 @@ class InstanceBuilder {
   store::Store& store_;
   store::CurrentPicture& rows_;
   images::ImageCache& cache_;
+  const ImageAccess& access_;
   BlobShelf& shelf_;
   Disposal& disposal_;
   compute::Hypervisor& hypervisor_;

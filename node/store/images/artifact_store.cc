@@ -244,24 +244,26 @@ Result<std::set<std::string>> ArtifactStore::DigestsUsedOn(const NodeId& node) c
   return digests;
 }
 
-Result<std::vector<std::string>> ArtifactStore::LiveOf(Session& session,
-                                                       const std::string& url) const {
+Result<std::vector<std::string>> ArtifactStore::LiveOf(Session& session, const std::string& url,
+                                                       const NamespaceScope& among) const {
   const auto rows =
-      TRY(session.Query("SELECT uuid FROM artifacts WHERE type = 'image'"
+      TRY(session.Query("SELECT uuid, namespace FROM artifacts WHERE type = 'image'"
                         " AND url_hash = SHA2(?, 256) AND live = 1"
                         " ORDER BY uuid FOR UPDATE",
                         url));
   std::vector<std::string> uuids;
   uuids.reserve(rows.size());
-  for (const Row& row : rows) uuids.push_back(row.Text(0));
+  for (const Row& row : rows) {
+    if (among.Contains(NamespaceId(row.Text(1)))) uuids.push_back(row.Text(0));
+  }
   return uuids;
 }
 
 Result<void> ArtifactStore::RecordProgress(const std::string& url, std::int64_t done,
-                                           std::int64_t total, bool with_event,
-                                           const NodeId& from) {
+                                           std::int64_t total, bool with_event, const NodeId& from,
+                                           const NamespaceScope& among) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    for (const std::string& uuid : TRY(LiveOf(session, url))) {
+    for (const std::string& uuid : TRY(LiveOf(session, url, among))) {
       TRY(session.Execute("UPDATE artifacts SET fetched_bytes = ?, total_bytes = ? WHERE uuid = ?",
                           done, total, uuid));
       if (!with_event) continue;
@@ -315,11 +317,11 @@ Result<std::vector<std::string>> ArtifactStore::DropOldVersions(Session& session
 Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& blob,
                                           const std::string& note,
                                           const std::optional<BlobLocation>& cached,
-                                          const Refresh& refresh) {
+                                          const Refresh& refresh, const NamespaceScope& among) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const std::string blob_uuid = TRY(EnsureBlob(session, blob));
     if (cached) TRY(RecordCached(session, blob_uuid, *cached));
-    for (const std::string& uuid : TRY(LiveOf(session, url))) {
+    for (const std::string& uuid : TRY(LiveOf(session, url, among))) {
       const auto newest =
           TRY(session.Query("SELECT blob_uuid FROM artifact_versions WHERE artifact_uuid = ?"
                             " ORDER BY version_index DESC LIMIT 1",
@@ -355,9 +357,10 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
   });
 }
 
-Result<void> ArtifactStore::RecordFailure(const std::string& url, const std::string& message) {
+Result<void> ArtifactStore::RecordFailure(const std::string& url, const std::string& message,
+                                          const NamespaceScope& among) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    for (const std::string& uuid : TRY(LiveOf(session, url)))
+    for (const std::string& uuid : TRY(LiveOf(session, url, among)))
       TRY(FailFetch(session, uuid, message));
     return {};
   });

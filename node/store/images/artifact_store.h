@@ -80,20 +80,25 @@ class ArtifactStore {
   /// label or an upload refers to, because their source may no longer have them.
   Result<std::set<std::string>> DigestsUsedOn(const NodeId& node) const;
 
+  // The next three concern only the artifacts of the namespaces `among`.
+
   /// Records on every live artifact of `url` how much was fetched, from its source or `from` a
   /// node. `with_event` also adds an event; callers should not always set it, because an event per
   /// second would hide the others.
   Result<void> RecordProgress(const std::string& url, std::int64_t done, std::int64_t total,
-                              bool with_event, const NodeId& from = {});
+                              bool with_event, const NodeId& from = {},
+                              const NamespaceScope& among = NamespaceScope::All());
   /// Adds `blob` as a new version to every live artifact of `url`, unless it is already the newest.
   /// `note` becomes an event if it is not empty. `cached` is the file that a node has made of the
   /// image. It is recorded in the same transaction, so whoever sees the version can copy the file.
   Result<void> RecordFetched(const std::string& url, const Blob& blob, const std::string& note,
                              const std::optional<BlobLocation>& cached = {},
-                             const Refresh& refresh = {});
+                             const Refresh& refresh = {},
+                             const NamespaceScope& among = NamespaceScope::All());
   /// Adds an event to every live artifact of `url`, and puts those in error that never had a
   /// version.
-  Result<void> RecordFailure(const std::string& url, const std::string& message);
+  Result<void> RecordFailure(const std::string& url, const std::string& message,
+                             const NamespaceScope& among = NamespaceScope::All());
 
   /// Creates the artifact of this type and URL if there is none, and makes the blob its newest
   /// version. kNotFound if the namespace or the blob does not exist. `warnings` gets the versions
@@ -120,7 +125,8 @@ class ArtifactStore {
 
  private:
   Result<std::int64_t> ReapBlobs(double age_s, int limit);
-  Result<std::vector<std::string>> LiveOf(Session& session, const std::string& url) const;
+  Result<std::vector<std::string>> LiveOf(Session& session, const std::string& url,
+                                          const NamespaceScope& among) const;
   /// This and DropOldVersions() return a sentence for each version that they delete.
   Result<std::vector<std::string>> AddVersion(Session& session, const std::string& artifact,
                                               const std::string& blob);

@@ -4,10 +4,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/model/blob.h"
 #include "node/store/sql/database.h"
+#include "node/types/reach.h"
 
 namespace sf::store {
 
@@ -16,7 +18,15 @@ struct KnownImage {
   Blob blob;
   std::string etag;
   std::string last_modified;
-  double age_s = 0;  ///< since then
+  double age_s = 0;                     ///< since then
+  std::vector<std::string> route = {};  ///< see images::Route
+};
+
+/// A namespace that has an artifact of a URL, or an instance that needs it.
+struct ImageUser {
+  NamespaceId name_space;
+  Reach reach;
+  bool is_waiting = false;  ///< for the node that has asked
 };
 
 /// The sources of images, as known to all nodes, and which node is asking a source now.
@@ -31,6 +41,14 @@ class ImageSourceStore {
   Result<std::optional<KnownImage>> FindDigest(const std::string& digest) const;
   /// The nodes that have a file of the blob, if the digest of that file is known.
   Result<std::vector<BlobLocation>> Holders(const BlobId& blob) const;
+
+  /// The route of the last answer for `url`. Empty if it is unknown.
+  Result<std::vector<std::string>> RouteOf(const std::string& url) const;
+  /// These three take or return the URLs of artifacts, which may end with a digest.
+  Result<std::vector<ImageUser>> UsersOf(const std::string& source_url, const NodeId& node) const;
+  Result<bool> IsShared(const std::string& source_url) const;  ///< by system, with everybody
+  /// The images that namespaces with a limited reach have fetched.
+  Result<std::set<std::pair<NamespaceId, std::string>>> ListOfLimited() const;
 
   /// Records the answer of the source of `url`. The blob is found by its sha256.
   Result<void> Record(const std::string& url, const KnownImage& said);

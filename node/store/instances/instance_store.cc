@@ -180,9 +180,10 @@ Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause,
 }
 
 Result<void> InstanceStore::FailWaitingFor(const NodeId& node, const std::string& url,
-                                           const std::string& message) {
+                                           const std::string& message,
+                                           const NamespaceScope& among) {
   for (const Instance& instance : TRY(List({.node = node}))) {
-    if (IsUnderConstruction(instance.state) &&
+    if (IsUnderConstruction(instance.state) && among.Contains(instance.spec.name_space) &&
         std::ranges::count(DisksToMake(instance), url, &InstanceDisk::url) > 0)
       TRY(Fail(instance.uuid, message));
   }

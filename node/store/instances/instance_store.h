@@ -127,9 +127,10 @@ class InstanceStore {
   /// -> error, unless it is being deleted. Its owner sees the cause. With `has_used_disks`, it
   /// counts as built, so that its disks stay.
   Result<void> Fail(const InstanceId& id, const std::string& cause, bool has_used_disks = false);
-  /// The same for all instances on `node` that wait for the image at `url`.
+  /// The same for the instances on `node` that wait for the image at `url`.
   Result<void> FailWaitingFor(const NodeId& node, const std::string& url,
-                              const std::string& message);
+                              const std::string& message,
+                              const NamespaceScope& among = NamespaceScope::All());
   /// -> delete-wait. Idempotent until it is deleted, then kNotFound.
   Result<void> RequestDelete(const InstanceId& id);
   /// The same, but only if its delete_at has come. Returns whether that was so. A deadline that a

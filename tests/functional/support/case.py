@@ -40,6 +40,8 @@ class NodeTest(unittest.TestCase):
         name = f"t-{cls.__name__.lower()}-{uuid.uuid4().hex[:6]}"
         cls.admin.call("POST", "/auth/namespaces",
                        {"namespace": name, "key_name": "k", "key": "secret"})
+        if AGAINST:  # The tests' image server probably has a private address.
+            cls.admin.call("PUT", f"/auth/namespaces/{name}/reach", {"reach": None})
         cls.clients.append(cls.node.client(name, "secret"))
         return cls.clients[-1]
 

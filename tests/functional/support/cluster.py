@@ -134,11 +134,15 @@ class Bed:
 
     def socket_on(self, host):
         """A TCP socket in a host's network, which reaches the host also while its cable is cut."""
+        return self.make_on(host, socket.socket)
+
+    def make_on(self, host, factory):
+        """Returns factory(), whose sockets are in a host's network."""
         def make():
             with open(self.proc(host) / "ns/net", "rb") as network:
                 if ctypes.CDLL(None, use_errno=True).setns(network.fileno(), 0) != 0:
                     raise RuntimeError(f"setns to {host}: {os.strerror(ctypes.get_errno())}")
-            return socket.socket()
+            return factory()
         with concurrent.futures.ThreadPoolExecutor(1) as thread:  # Only that thread changes its namespace.
             return thread.submit(make).result()
 
@@ -179,6 +183,7 @@ class Node:
             "SQL_URL": f"{sql_url}/{self.database}", "NODE_NAME": self.name, "API_PORT": str(port),
             "GOSSIP_PORT": str(port + 2),
             "STORAGE_PATH": storage, "VIRT_TYPE": "qemu", "CONSOLE_ADDRESS": bed.address(host),
+            "IMAGE_ALLOW": bed.settings["BED_MACHINE"],  # Tenants fetch from the tests' image server, too.
             # Short timeouts and low limits, so that tests can reach them.
             "IMAGE_CHECK_INTERVAL": "2", "IMAGE_MAX_SIZE": "3",
             "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **X86_GUESTS, **options}
