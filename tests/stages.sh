@@ -225,6 +225,7 @@ stage_package() {
 # From the previous release, node by node; and from 0.1.0, which has the oldest files, with all daemons stopped.
 stage_upgrade() {
   package_tests upgrade
+  package_tests closed_by_default
   package_script rolling_upgrade
   SF_RELEASE=ebc1711 package_tests upgrade
   package_tests stopped_upgrade
