@@ -329,6 +329,8 @@ class Dashboard(InBrowser, NodeTest):
         browser.pick("Change reach")
         browser.fill("reach", "internet, 10.0.5.7")
         browser.click("Change", "dialog button")
+        browser.wait_text("its namespace's reach, which an administrator can change")
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach", {"reach": ["internet", "10.0.5.0/24"]})
         browser.wait_text("10.0.5.7/32, internet")
 
         self.client.call("POST", "/groups", {"name": "web", "keep": 0, "instance": {
