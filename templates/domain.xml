@@ -18,6 +18,10 @@
   </metadata>
 
   <memory unit='MiB'>{{memory_mib}}</memory>
+  <!-- With KSM, one tenant could find out by timing which pages another one has. -->
+  <memoryBacking>
+    <nosharepages/>
+  </memoryBacking>
   <vcpu>{{cpus}}</vcpu>
   {{#cpu_shares}}
   <!-- On a full host, a guest gets CPU time in proportion to its CPUs. Shares count only among

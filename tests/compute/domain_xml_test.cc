@@ -75,6 +75,7 @@ TEST_CASE("DomainXml: contains the values of the spec") {
   CHECK(XPath(xml, "string(//cpu/@mode)") == "maximum");
   CHECK(XPath(xml, "concat(//topology/@sockets, ' of ', //topology/@cores)") == "1 of 3");
   CHECK(XPath(xml, "string(//tb-cache)") == "128");
+  CHECK(XPath(xml, "count(/domain/memoryBacking/nosharepages)") == "1");
   CHECK(XPath(xml, "count(//interface)") == "0");
 }
 
