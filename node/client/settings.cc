@@ -40,6 +40,13 @@ std::string WithoutSlash(std::string url) {
   return url;
 }
 
+/// libcurl would choose plain HTTP, and send the key unencrypted.
+std::string WithScheme(const std::string& url) {
+  if (url.find("://") != std::string::npos) return url;
+  const bool has_port = url.find(':') != std::string::npos;
+  return fmt::format("https://{}{}", url, has_port ? "" : ":13000");
+}
+
 constexpr std::string_view kNames[] = {"apiurl", "namespace", "key", "cacert"};
 
 struct SettingsFile {
@@ -253,7 +260,7 @@ std::vector<std::string> SplitUrls(const std::string& list) {
   std::vector<std::string> urls;
   std::istringstream parts(list);
   for (std::string url; std::getline(parts, url, ',');) {
-    if (!Trimmed(url).empty()) urls.push_back(WithoutSlash(std::string(Trimmed(url))));
+    if (!Trimmed(url).empty()) urls.push_back(WithScheme(WithoutSlash(std::string(Trimmed(url)))));
   }
   return urls;
 }

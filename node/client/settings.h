@@ -52,7 +52,8 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
 /// ~/.shakenfist, then /etc/sf/shakenfist.json.
 std::vector<std::filesystem::path> SettingsFiles(const Environment& environment);
 
-/// The URLs in a list with commas, without slashes at their ends.
+/// The URLs in a list with commas, without slashes at their ends. "192.0.2.11" becomes
+/// https://192.0.2.11:13000.
 std::vector<std::string> SplitUrls(const std::string& list);
 
 }  // namespace sf::client

@@ -23,15 +23,6 @@ using client::LoginFile;
 using client::SplitUrls;
 using nlohmann::json;
 
-constexpr std::string_view kUsualPort = "13000";
-
-/// Completes "192.0.2.11" to http://192.0.2.11:13000.
-std::string WithScheme(const std::string& url) {
-  if (url.find("://") != std::string::npos) return url;
-  const bool has_port = url.find(':') != std::string::npos;
-  return fmt::format("http://{}{}{}", url, has_port ? "" : ":", has_port ? "" : kUsualPort);
-}
-
 /// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the
 /// URL.
 std::string TakeLoginOfLink(const std::string& typed, Flags& flags) {
@@ -57,6 +48,19 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
       Code::kUnauthorized,
       "the certificate authority (CA) of {} does not match the fingerprint; your key was not sent",
       url);
+}
+
+/// Explains a failed login at an https:// URL whose server speaks plain HTTP. It sends no key.
+Result<void> CheckIsNotPlain(const std::string& url) {
+  constexpr std::string_view kHttps = "https://";
+  if (!url.starts_with(kHttps)) return {};
+  const std::string plain = "http://" + url.substr(kHttps.size());
+  const auto response = HttpClient().Request({.url = plain, .timeout = std::chrono::seconds(5)});
+  if (!response || response->head.status != 200) return {};
+  return Fail(Code::kUnavailable,
+              "{} does not speak HTTPS, so your key was not sent; to send it unencrypted, run sf "
+              "login {}",
+              url, plain);
 }
 
 void WarnOfOverrides(const json& login, const Environment& environment) {
@@ -102,9 +106,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
                           const Flags& flags, const Environment& environment) {
   const fs::path path = TRY(LoginFile::Open(environment)).path();
   Flags chosen = flags;
-  chosen.url.clear();
-  for (const std::string& url : SplitUrls(TakeLoginOfLink(urls, chosen)))
-    chosen.url += WithScheme(url) + ",";
+  chosen.url = TakeLoginOfLink(urls, chosen);
   if (chosen.name_space.empty() && !environment.contains("SHAKENFIST_NAMESPACE"))
     chosen.name_space = "system";
   if (!fingerprint.empty()) {
@@ -121,7 +123,10 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   if (chosen.key.empty()) return Fail(Code::kInvalid, "no key specified");
   const Settings settings = TRY(ReadSettings(chosen, environment, {}));
   ApiClient client(settings);
-  TRY(client.Call(endpoints::kGetNamespace, {settings.name_space}));
+  if (const auto known = client.Call(endpoints::kGetNamespace, {settings.name_space}); !known) {
+    if (known.error().code == Code::kUnavailable) TRY(CheckIsNotPlain(settings.url));
+    return tl::unexpected(known.error());
+  }
   // The system has verified a public name. The addresses of the nodes need the cluster's authority.
   if (client.settings().url.starts_with("https:") && settings.authorities.empty()) {
     const std::string authorities = client.Call(endpoints::kGetAuthority).value_or("");

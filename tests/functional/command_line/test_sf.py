@@ -228,10 +228,12 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
             self.assertNotIn(self.client.key, shown)
             self.assertEqual(0o600, file.stat().st_mode & 0o777)
             self.assertIn("NAME", self.sf("instance", "list", HOME=home, **nothing))
-            file.unlink()  # if the URL is only a host, sf adds the API's usual port
-            status, shown = self.typed(*words[:-1], self.bed.address("h1"), keys=f"{self.client.key}\n",
-                                       HOME=home, **nothing)
-            self.assertIn(f"Logged in to {self.node.url} as", shown)
+            # A bare host means HTTPS and the usual port, so this node gets no key.
+            host = self.bed.address("h1")
+            self.assertIn(f"your key was not sent; to send it unencrypted, run sf login {self.node.url}\n",
+                          self.fails(UNREACHABLE, *words[:-1], host, "--key", self.client.key, HOME=home, **nothing))
+            self.assertIn(f"https://{self.node.address}",
+                          self.fails(UNREACHABLE, "instance", "list", SHAKENFIST_API_URL=self.node.address))
             self.assertIn(f"{file} was ignored because it is for {self.node.url}",
                           self.fails(USAGE, "instance", "list", HOME=home,
                                      **{**nothing, "SHAKENFIST_API_URL": "http://elsewhere"}))
