@@ -54,6 +54,7 @@ struct Artifact {
   std::string error_message;
   bool shared = false;                ///< with all namespaces
   bool shared_with_children = false;  ///< of its namespace
+  std::int64_t shared_from = 0;       ///< index of the first version that is shared
   std::int64_t max_versions = 3;
   std::int64_t index = 0;          ///< of the newest version; 0 before the first
   bool is_fetching = false;        ///< A node has yet to answer POST /artifacts for it.
@@ -63,6 +64,11 @@ struct Artifact {
   std::vector<ArtifactVersion> versions;  ///< oldest first
   double created_at = 0;
   std::int64_t version = 0;
+
+  /// Call this for a reader who has the artifact only because it is shared.
+  void HideUnsharedVersions() {
+    std::erase_if(versions, [this](const ArtifactVersion& one) { return one.index < shared_from; });
+  }
 };
 
 }  // namespace sf

@@ -304,6 +304,7 @@ void ListFields(Artifact& artifact, auto field) {
   field("error_message", artifact.error_message);
   field("shared", artifact.shared);
   field("shared_with_children", artifact.shared_with_children);
+  field("shared_from", artifact.shared_from);
   field("max_versions", artifact.max_versions);
   field("last_index", artifact.index);
   field("fetching", artifact.is_fetching, "(a.fetch_node <> '')");

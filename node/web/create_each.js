@@ -19,7 +19,7 @@ const canBeShared = (image) => image && mayShare(image) && !isShared(image) && i
 export async function createForEach(spaces, { live, say }) {
   const images = await get("/images?all=true").catch((error) => { say(error.message, true); });
   if (!images) return;
-  const sharing = tick(`Share this image and its versions with ${audience()}, so that they can create more instances from it`, "share");
+  const sharing = tick(`Share this image with ${audience()}, so that they can create more instances from it`, "share");
   const fields = h("div", { onchange: offerSharing }, fieldsFor({ keyHint: KEY_HINT }, { images, space: largestQuota(spaces) }));
   const chosenImage = () => images.find(({ name }) => name === fields.querySelector("[name=image]:checked").value);
   fields.querySelector(".tiles").after(sharing);

@@ -201,28 +201,9 @@ Result<Outcome> DeleteImages(ApiClient& client, const Arguments& given, Style /*
   return Outcome{};
 }
 
-Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
-                                  const std::string& artifact) {
-  std::vector<std::string> older;
-  for (const VersionView& version :
-       TRY(client.Call(endpoints::kListArtifactVersions, {artifact}))) {
-    if (version.uuid == image.blob_uuid) continue;
-    const BlobView blob = TRY(client.Call(endpoints::kGetBlob, {version.uuid}));
-    const std::string origin = TextAt(blob.metadata, kOriginKey);
-    older.push_back(fmt::format("version {} ({}{} old)", version.index.value_or(0),
-                                origin.empty() ? "" : origin + ", ", AgeInWords(blob.fetched_at)));
-  }
-  if (older.empty()) return {};
-  return Confirm(
-      fmt::format("{} will also be able to read the older versions of {}: {}.",
-                  client.name_space() == "system" ? "All namespaces" : "Child namespaces",
-                  image.name, fmt::join(older, ", ")));
-}
-
 Result<Outcome> ShareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
   const ImageView image = TRY(AskImage(client, Text(given, "image")));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
-  if (MayAsk(given)) TRY(ConfirmOlderVersions(client, image, artifact));
   TRY(client.Call(endpoints::kShareArtifact, {artifact}));
   return Outcome{};
 }
@@ -292,8 +273,12 @@ Noun ImageNoun() {
                    Type::kSwitch}},
                  &DeleteImages),
        ImageVerb("share", endpoints::kShareArtifact,
-                 "Share a system image with all namespaces, or a parent's image with its children.",
-                 "share mine", {kImageName, YesFlag()}, &ShareImage),
+                 "Share a system image with all namespaces, or a parent's image with its children. "
+                 "Its older versions stay private.",
+                 "share mine",
+                 {kImageName,
+                  {"-y,--yes", "has no effect, because share never prompts", {}, Type::kSwitch}},
+                 &ShareImage),
        ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare mine",
                  {kImageName}, &UnshareImage),
        ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",

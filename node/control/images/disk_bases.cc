@@ -36,6 +36,7 @@ Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& calle
       !caller.MayUse(found[0])) {
     return Fail(Code::kNotFound, "{} {:.100} not found", snapshot ? "snapshot" : "artifact", uuid);
   }
+  if (!caller.Manages(found[0].name_space)) found[0].HideUnsharedVersions();
   return std::move(found.front());
 }
 
@@ -271,6 +272,7 @@ Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Calle
                               const std::string& source_url) {
   for (Artifact& artifact :
        TRY(artifacts.List({.source_url = source_url, .owner = name_space, .type = type}))) {
+    if (!caller.Manages(artifact.name_space)) artifact.HideUnsharedVersions();
     if (caller.MayUse(artifact)) return std::move(artifact);
   }
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);

@@ -83,9 +83,11 @@ Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceI
   auto artifacts = TRY(context.store.artifacts.List(
       {.visible_to = {name_space, kSystemNamespace}, .parent = user.parent}));
   std::set<BlobId> shared;
-  for (const Artifact& artifact : artifacts) {
+  for (Artifact& artifact : artifacts) {
+    if (!user.Manages(artifact.name_space)) artifact.HideUnsharedVersions();
     for (const ArtifactVersion& version : artifact.versions) {
-      if (artifact.shared) shared.insert(version.blob.uuid);
+      if (artifact.shared && version.index >= artifact.shared_from)
+        shared.insert(version.blob.uuid);
     }
   }
   std::erase_if(artifacts, [](const Artifact& one) { return !KindOf(one); });

@@ -1,9 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shares artifacts with other namespaces, and records their downloads.
 #include "node/store/images/artifact_store.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
 
 namespace sf::store {
+namespace {
+
+/// Call before sharing an artifact. Its older versions may contain what the owner has removed for
+/// that very purpose, such as a secret. It does nothing if the artifact is shared already.
+Result<void> KeepOlderVersionsPrivate(Session& session, const ArtifactId& id) {
+  const auto unshared = TRY(session.Query(
+      "SELECT 1 FROM artifacts WHERE uuid = ? AND NOT shared AND NOT shared_with_children"
+      " FOR UPDATE",
+      id));
+  if (unshared.empty()) return {};
+  const Row versions =
+      TRY(session.Query(
+              "SELECT COUNT(*), MAX(version_index) FROM artifact_versions WHERE artifact_uuid = ?",
+              id))
+          .at(0);
+  const bool has_older = versions.Integer(0) > 1;
+  if (has_older) TRY(CheckAllUpgraded(session));
+  TRY(session.Execute("UPDATE artifacts SET shared_from = ? WHERE uuid = ?",
+                      has_older ? versions.Integer(1) : 0, id));
+  return {};
+}
+
+}  // namespace
 
 Result<void> ArtifactStore::Share(const ArtifactId& id, bool shared) {
   return database_.Transaction<void>(
@@ -12,6 +36,7 @@ Result<void> ArtifactStore::Share(const ArtifactId& id, bool shared) {
 
 Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    if (shared) TRY(KeepOlderVersionsPrivate(session, id));
     const auto changed =
         TRY(session.Execute("UPDATE artifacts SET shared_with_children = ?, version = version + 1"
                             " WHERE uuid = ? AND shared_with_children <> ?",
@@ -51,6 +76,7 @@ Result<void> ArtifactStore::RecordDownload(const BlobId& blob, const NamespaceSc
 }
 
 Result<void> ArtifactStore::SetShared(Session& session, const ArtifactId& id, bool shared) {
+  if (shared) TRY(KeepOlderVersionsPrivate(session, id));
   const auto changed = TRY(session.Execute(
       "UPDATE artifacts SET shared = ?, version = version + 1 WHERE uuid = ? AND shared <> ?",
       shared ? 1 : 0, id, shared ? 1 : 0));

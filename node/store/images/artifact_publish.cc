@@ -16,7 +16,6 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication,
     if (blob.empty()) return Fail(Code::kNotFound, "blob {} not found", publication.blob);
     const ArtifactId id = TRY(EnsureArtifact(session, publication.name_space, publication.type,
                                              publication.source_url, publication.shared));
-    if (publication.shared) TRY(SetShared(session, id, true));
     // This also locks the row, which is the lock of its versions.
     TRY(
         session.Execute("UPDATE artifacts SET state = 'created', error_message = '',"
@@ -37,7 +36,13 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication,
                   .extra = {{"blob_uuid", publication.blob.value}, {"sha256", blob[0].Text(0)}}}));
     return id;
   };
-  const ArtifactId id = TRY(database_.Transaction<ArtifactId>(publish));
+  const ArtifactId id =
+      TRY(database_.Transaction<ArtifactId>([&](Session& session) -> Result<ArtifactId> {
+        const ArtifactId published = TRY(publish(session));
+        // This comes last, because sharing begins with the newest version.
+        if (publication.shared) TRY(SetShared(session, published, true));
+        return published;
+      }));
   if (warnings != nullptr) warnings->insert(warnings->end(), dropped.begin(), dropped.end());
   return Find(id);
 }

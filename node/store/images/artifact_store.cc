@@ -84,6 +84,9 @@ Result<std::vector<Artifact>> SelectArtifacts(Session& session, const ArtifactFi
     const auto found = by_uuid.find(row.Text(0));
     if (found != by_uuid.end()) found->second->versions.push_back(TRY(ToVersion(row)));
   }
+  for (Artifact& artifact : artifacts) {
+    if (!filter.visible_to.Contains(artifact.name_space)) artifact.HideUnsharedVersions();
+  }
   return artifacts;
 }
 
@@ -124,7 +127,8 @@ Result<void> RecordCached(Session& session, const std::string& blob_uuid,
 
 std::string ReferencesToBlob(const NamespaceScope& reader, std::vector<Parameter>& values) {
   const auto visible = [&] {
-    return " artifact_versions r JOIN artifacts l ON l.uuid = r.artifact_uuid AND (l.shared OR " +
+    return " artifact_versions r JOIN artifacts l ON l.uuid = r.artifact_uuid"
+           " AND ((l.shared AND r.version_index >= l.shared_from) OR " +
            InScope("l.namespace", reader, values) + ")";
   };
   std::string sql =

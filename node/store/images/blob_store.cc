@@ -19,9 +19,10 @@ Where ToCondition(const BlobFilter& filter) {
   if (filter.of.is_none()) condition.And("FALSE");
   if (!filter.of.is_all()) {
     std::string owners = InScope("a.namespace", filter.of, condition.values);
-    if (filter.or_shared) owners += " OR a.shared";
+    if (filter.or_shared) owners += " OR (a.shared AND v.version_index >= a.shared_from)";
     if (!filter.parent.empty()) {
-      owners += " OR (a.namespace = ? AND a.shared_with_children)";
+      owners +=
+          " OR (a.namespace = ? AND a.shared_with_children AND v.version_index >= a.shared_from)";
       condition.values.emplace_back(filter.parent.value);
     }
     condition.sql += fmt::format(
@@ -60,8 +61,9 @@ struct Holding {
 void ListFields(Holding& holding, auto field) {
   field("blob_uuid", holding.blob);
   field("", holding.name_space, "(a.namespace)");
-  field("", holding.shared, "MAX(a.shared)");
-  field("", holding.shared_with_children, "MAX(a.shared_with_children)");
+  field("", holding.shared, "MAX(a.shared AND v.version_index >= a.shared_from)");
+  field("", holding.shared_with_children,
+        "MAX(a.shared_with_children AND v.version_index >= a.shared_from)");
   field("", holding.predates_own_metadata,
         "MIN(a.created_at) < (SELECT applied_at FROM schema_steps WHERE step = 26)");
   field("", holding.since, "MIN(a.created_at)");

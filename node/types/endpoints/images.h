@@ -103,7 +103,7 @@ inline constexpr Endpoint<Empty, ArtifactView> kShareArtifact = {
      .method = kPost,
      .path = "/artifacts/{ref}/share",
      .summary = "Share an artifact: system shares with all namespaces, and a namespace with a "
-                "budget shares with its children",
+                "budget shares with its children. Versions before the newest stay private.",
      .errors = {403}}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kUnshareArtifact = {

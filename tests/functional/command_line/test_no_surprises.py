@@ -168,18 +168,12 @@ class NoSurprises(SfTest):
         self.assertEqual({}, answer.json)
         self.assertIn("box has no disk vdz", answer.warning)
 
-    def test_a_terminal_asks_before_images_go_or_old_versions_are_shared(self):
+    def test_a_terminal_asks_before_images_go(self):
         self.sf("image", "add", "mine", self.file())
         self.assertIn(f"also deletes sf://label/{self.own}/mine.",
                       self.question("namespace", "delete", self.own, client=self.admin))
-        self.sf("image", "add", self.own, secret := self.file(), client=self.admin)
-        self.assertRegex(self.sf("image", "add", self.own, self.file(), client=self.admin), "Versions: +2")
-        self.assertIn(f"version 1 (file {os.path.basename(secret)}",
-                      self.question("image", "share", self.own, client=self.admin))
-        self.assertFalse(self.admin.call("GET", f"/images/{self.own}")["shared"])
-        self.assertEqual(0, self.typed("image", "share", self.own, "--yes", client=self.admin)[0])
         self.admin.call("POST", "/auth/namespaces", {"namespace": "leaver", "key_name": "k", "key": "secret"})
-        self.sf("image", "add", "mine", secret, client=self.node.client("leaver", "secret"))
+        self.sf("image", "add", "mine", self.file(), client=self.node.client("leaver", "secret"))
         self.assertEqual(0, self.typed("namespace", "delete", "leaver", "--yes", client=self.admin)[0])
 
     # ---- names

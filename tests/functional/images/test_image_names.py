@@ -62,6 +62,49 @@ class ImageNames(SfTest):
         self.assertEqual(("short_name", "label"),
                          tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
 
+    def test_sharing_begins_with_the_newest_version(self):
+        teacher = self.new_namespace()
+        self.admin.call("PUT", f"/auth/namespaces/{teacher.namespace}/budget", {"instances": 1})
+        pupil = f"{teacher.namespace}.pupil"
+        teacher.call("POST", "/auth/namespaces", {"namespace": pupil, "key_name": "k", "key": "a pupil's secret"})
+        for owner, reader in ((self.admin, self.client), (teacher, self.node.client(pupil, "a pupil's secret"))):
+            with self.subTest(owner.namespace):
+                self.check_sharing(f"shared-{owner.namespace}", owner, reader)
+
+    def check_sharing(self, name, owner, reader):
+        def add():
+            return json.loads(self.sf("--json", "image", "add", name, self.file(), client=owner))["blob_uuid"]
+
+        def versions(client):
+            return [one["uuid"] for one in client.call("GET", f"{path}/versions")]
+
+        secret, clean = add(), add()
+        path = f"/artifacts/{self.listed(owner)[name]['artifact_uuid']}"
+        self.addCleanup(owner.call, "DELETE", path)
+        self.sf("image", "share", name, "--yes", client=owner)
+        later = add()
+        self.sf("image", "share", name, client=owner)
+        self.assertEqual(([secret, clean, later], [clean, later]), (versions(owner), versions(reader)))
+        self.assertEqual([404, 200, 200],
+                         [reader.request("GET", f"/blobs/{blob}/data").status for blob in (secret, clean, later)])
+        self.assertNotIn(secret, str(reader.call("GET", "/artifacts")))
+
+        # The first version stays private even when it is the newest again.
+        for index in (3, 2):
+            owner.call("DELETE", f"{path}/versions/{index}")
+        self.assertNotIn(name, self.listed(reader))
+        for base in (f"sf://blob/{secret}", f"sf://label/{owner.namespace}/{name}", f"sf://artifact/{path[11:]}"):
+            reader.refused(404, "POST", "/instances",
+                           {"name": "box", "cpus": 1, "memory": 64, "disk": [{"base": base}]})
+
+    def test_an_upload_that_shares_its_name_shares_only_itself(self):
+        name = f"upload-{self.client.namespace}"
+        self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
+        self.as_system("artifact", "upload", self.file(), name)
+        self.as_system("artifact", "upload", self.file(), name, "--shared")
+        shown, = [one for one in self.client.call("GET", "/artifacts") if one["source_url"].endswith(name)]
+        self.assertEqual(["2"], list(shown["blobs"]))
+
     def test_the_newer_short_names_leave_a_stored_image_its_name(self):
         for name in ("ubuntu:26.04", "alma:10", "Rocky:10"):
             self.assertEqual("short_name", self.listed()[name.lower()]["kind"])
