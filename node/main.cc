@@ -38,6 +38,7 @@
 #include "node/commands/setup.h"
 #include "node/commands/verify.h"
 #include "node/control/access/keys.h"
+#include "node/daemon/certificates.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
@@ -61,8 +62,9 @@ void KeepHeapsSmall() {
   mallopt(M_TRIM_THRESHOLD, 2 << 20);
 }
 
-Result<void> RunDaemon(const Config& config) {
+Result<void> RunDaemon(Config config) {
   const auto daemon = TRY(Daemon::Build(config));
+  RecallCertificate(config);  // The first start may have issued it.
   // Runs in parallel to the daemon, because some checks take seconds.
   const std::jthread check([&config] { LogFindings(CheckHost(config)); });
   return daemon->Run();
@@ -81,6 +83,8 @@ Result<void> MigrateSchema(const Config& config) {
 Result<void> BootstrapSystemKey(const Invocation& invocation) {
   const auto store = OpenStore(invocation.config);
   TRY(BackUpAndMigrate(invocation.config, store->database));
+  if (!invocation.plain)
+    TRY(EncryptNewCluster(invocation.config, *store, invocation.allow_plain_mesh));
   const std::string secret = invocation.system_key.value_or(RandomHex(kSystemKeyBytes));
   TRY(store->namespaces.PutKey(kSystemNamespace,
                                TRY(control::MakeKey(invocation.key_name, secret))));
@@ -200,11 +204,17 @@ int main(int argc, char** argv) {
     return 2;
   }
   // A report reads the disk only in its parts, which have time limits.
-  if (invocation->command != sf::Command::kReport) sf::RecallDatabaseHosts(invocation->config);
+  if (invocation->command != sf::Command::kReport) {
+    sf::RecallDatabaseHosts(invocation->config);
+    sf::RecallCertificate(invocation->config);
+  }
   if (invocation->command == sf::Command::kProbeKvm) return sf::compute::RunKvmProbe();
   if (const auto done = sf::Do(*invocation); !done) {
     std::fprintf(stderr, "sf-node: %s\n", done.error().message.c_str());
-    return 1;
+    // After status 2, systemd does not start the daemon again.
+    const bool was_deleted =
+        invocation->command == sf::Command::kRun && done.error().code == sf::Code::kForbidden;
+    return was_deleted ? 2 : 1;
   }
   constexpr int kReplaced = 3;  // see sf-database.service
   return invocation->command == sf::Command::kRunDatabase ? kReplaced : 0;

@@ -14,7 +14,8 @@ sf_library(sf_cluster
   key_rotation.cc
   one_architecture.cc
   own_backups.cc
-  role_keeper.cc)
+  role_keeper.cc
+  storage_id.cc)
 target_link_libraries(sf_cluster
   PUBLIC sf_cluster_view sf_gossip_transport sf_gossip sf_config sf_store sf_base
   PRIVATE PkgConfig::SODIUM)

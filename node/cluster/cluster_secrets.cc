@@ -12,6 +12,7 @@
 #include "node/cluster/key_rotation.h"
 #include "node/cluster/one_architecture.h"
 #include "node/cluster/own_backups.h"
+#include "node/cluster/storage_id.h"
 #include "node/store/schema.h"
 
 namespace sf {
@@ -53,6 +54,7 @@ Result<ClusterSecrets> FetchSecrets(const Config& config, store::Store& store) {
   ClusterSecrets secrets;
   secrets.cluster_id = TRY(store.cluster.GetOrMake("id", MakeUuid()));
   TRY(CheckIsRemembered(config, secrets.cluster_id));
+  TRY(store.nodes.CheckNotDeleted(StorageId(config)));
   secrets.token_secret = TRY(store.cluster.GetOrMake("token_secret", RandomHex(kSecretBytes)));
   secrets.keys = TRY(ReadKeys(config, store));
   RememberSecrets(config, secrets);
@@ -89,6 +91,10 @@ Result<FirstSecrets> AwaitSecrets(const Config& config, store::Store& store) {
   for (;;) {
     const auto fetched = FetchSecrets(config, store);
     if (fetched) return FirstSecrets{*fetched};
+    if (fetched.error().code == Code::kForbidden) {
+      // The daemon needs them to find its guests, which it stops before it ends.
+      if (const auto own = RecallSecrets(config)) return FirstSecrets{*own, true, fetched.error()};
+    }
     // When a whole rack is switched on, the database often starts later than this node.
     if (fetched.error().code != Code::kUnavailable) return tl::unexpected(fetched.error());
     log::Warn("waiting for the database error={}", fetched.error().message);

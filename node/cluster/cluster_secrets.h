@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "node/base/result.h"
@@ -24,6 +25,7 @@ struct ClusterSecrets {
 
 /// Reads them from the database, after migrating its schema, and saves them on the disk. kConflict
 /// if the disk has those of another cluster, or if the cluster has another architecture.
+/// kForbidden if this node was deleted.
 Result<ClusterSecrets> FetchSecrets(const Config& config, store::Store& store);
 /// Saves them on the disk, if they are not there yet. Failures are logged.
 void RememberSecrets(const Config& config, const ClusterSecrets& secrets);
@@ -33,7 +35,8 @@ Result<ClusterSecrets> RecallSecrets(const Config& config);
 
 struct FirstSecrets {
   ClusterSecrets secrets;
-  bool remembered = false;  ///< from the disk, because the database does not answer
+  bool remembered = false;            ///< from the disk, because the database does not answer
+  std::optional<Error> refusal = {};  ///< It is set if this node was deleted.
 };
 /// Reads them from the database, or else from the disk. Waits for the database while neither has
 /// them.

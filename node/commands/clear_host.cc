@@ -22,6 +22,7 @@
 #include "node/base/text.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/storage_id.h"
 #include "node/commands/backup/schedule.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/own_database.h"
@@ -86,11 +87,15 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
 }
 
 /// The files in STORAGE_PATH that belong to a cluster.
-constexpr const char* kMemories[] = {
-    "secrets.json",   "local_api.json",         "picture.json",  "role.json",
-    "peers",          "certificates",           "node_name",     "database_hosts",
-    "moved_database", "database_authority.pem", "wireguard.key", "wireguard.conf",
-    "api.sock",       "database_password",      "reviving",      "node_ip"};
+constexpr const char* kMemories[] = {"secrets.json",   "local_api.json",
+                                     "picture.json",   "role.json",
+                                     "peers",          "certificates",
+                                     "node_name",      "database_hosts",
+                                     "moved_database", "database_authority.pem",
+                                     "wireguard.key",  "wireguard.conf",
+                                     "api.sock",       "database_password",
+                                     "reviving",       "node_ip",
+                                     kStorageIdFile,   kRefusalFile};
 
 Result<void> AskForName(const Config& config) {
   fmt::print(
@@ -185,6 +190,13 @@ Result<void> CheckNoInstances(const Config& config) {
   return tl::unexpected(secrets.error());
 }
 
+bool WasDeleted(const Config& config) {
+  if (!CheckWasNotRefused(config)) return true;
+  if (config.sql.hosts.empty()) return false;
+  const auto checked = OpenStore(config)->nodes.CheckNotDeleted(StorageId(config));
+  return !checked && checked.error().code == Code::kForbidden;
+}
+
 Result<std::vector<std::string>> ClearHost(const Config& config) {
   std::vector<std::string> done;
   const auto secrets = RecallSecrets(config);
@@ -203,6 +215,8 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
   TRY(reconcile::ClearEgress(settings, {config.node_egress_nic, config.dns_server},
                              store::RecallPicture(config.storage_path)));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
+  // A machine that is cleared first and deleted afterwards must keep its id.
+  if (WasDeleted(config)) TRY(RenewStorageId(config));
   return done;
 }
 

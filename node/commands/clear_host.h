@@ -12,12 +12,16 @@ namespace sf {
 /// kConflict if this host has an instance of its node's cluster.
 Result<void> CheckNoInstances(const Config& config);
 
+/// Whether the cluster refuses this machine, because its node was deleted. False if the daemon has
+/// not learnt of that, and the database does not answer.
+bool WasDeleted(const Config& config);
+
 /// Removes what a daemon has created on this host outside STORAGE_PATH and leaves there when it
 /// stops: its ends of the meshes, the NICs of guests, rules, the container that serves networks and
 /// its image. Returns descriptions of what it removed. Idempotent.
 ///
 /// kConflict if the daemon runs, or if an instance of its cluster is here. STORAGE_PATH tells which
-/// cluster that is. Does not use the database.
+/// cluster that is. If WasDeleted(), the daemon may join again afterwards.
 Result<std::vector<std::string>> ClearHost(const Config& config);
 
 /// `sf-node clear-host --all`: undoes `setup` and `join`, so that either can be run again. Images

@@ -6,8 +6,10 @@
 #include <thread>
 
 #include "net/wireguard.h"
+#include "node/base/fingerprint.h"
 #include "node/base/number.h"
 #include "node/commands/database/database_copies.h"
+#include "node/daemon/certificates.h"
 #include "node/daemon/settings.h"
 
 namespace sf {
@@ -62,6 +64,11 @@ Result<void> EncryptMesh(store::Store& store, bool off) {
   }
 }
 
+Result<void> TryWireGuard(const Config& config) {
+  TRY(MakeFolders(config.storage_path));  // for its key
+  return net::WireGuard(ToMeshSettings(config, "")).Try();
+}
+
 }  // namespace
 
 Result<void> Encrypt(const Invocation& invocation) {
@@ -71,14 +78,39 @@ Result<void> Encrypt(const Invocation& invocation) {
   return EncryptDatabase(invocation.config);
 }
 
-Result<void> EncryptNewMesh(const Config& config, store::Store& store) {
-  const auto can = net::WireGuard(ToMeshSettings(config, "")).Try();
+Result<void> CheckCanEncryptMesh(const Config& config) {
+  const auto can = TryWireGuard(config);
+  if (can) return {};
+  return Fail(Code::kUnavailable,
+              "cannot encrypt the guests' traffic between nodes: {}. That needs WireGuard in the "
+              "kernel, and wireguard-tools. To go on without encryption, add --allow-plain-mesh",
+              can.error().message);
+}
+
+Result<void> EncryptNewMesh(const Config& config, store::Store& store, bool allow_plain) {
+  const auto can = allow_plain ? TryWireGuard(config) : CheckCanEncryptMesh(config);
   if (can) TRY(store.cluster.GetOrMake(store::kMeshEncryption, std::to_string(kLast)));
-  if (!can)
-    fmt::print(
-        "Guest traffic between nodes is not encrypted: {}. To encrypt it later: sudo sf-node "
-        "encrypt mesh\n",
-        can.error().message);
+  if (can || !allow_plain) return can;
+  fmt::print(stderr,
+             "Guest traffic between nodes is not encrypted: {}. To encrypt it later: sudo sf-node "
+             "encrypt mesh\n",
+             can.error().message);
+  return {};
+}
+
+Result<void> EncryptNewCluster(const Config& config, store::Store& store, bool allow_plain_mesh) {
+  if (!TRY(store.nodes.List()).empty() || !TRY(store.namespaces.Keys(kSystemNamespace)).empty())
+    return {};
+  TRY(EncryptNewMesh(config, store, allow_plain_mesh));
+  if (!config.api_tls_cert.empty()) return {};
+  TRY(CreateAuthority(config, store));
+  const store::SharedSecret authority = TRY(store::ReadSharedSecrets(store.database)).authority;
+  TRY(TrustAuthority(config, authority));
+  // Standard output may get the key.
+  fmt::print(stderr,
+             "The API will speak HTTPS. When the daemon runs, log in with:\n"
+             "  sf login https://{}:{} --fingerprint {}\n",
+             config.node_ip, config.api_port, FingerprintOf(store::CertificatesOf(authority)));
   return {};
 }
 

@@ -12,8 +12,15 @@ namespace sf {
 /// reach each stage before the next begins. It is safe to repeat.
 Result<void> Encrypt(const Invocation& invocation);
 
-/// Encrypts the mesh of a cluster without nodes if this host can, and otherwise prints why it
-/// cannot.
-Result<void> EncryptNewMesh(const Config& config, store::Store& store);
+/// Fails if this host cannot configure WireGuard. The message names the flag that accepts that.
+Result<void> CheckCanEncryptMesh(const Config& config);
+
+/// Encrypts the mesh of a cluster without nodes. If this host cannot, it fails, or with
+/// `allow_plain` prints why.
+Result<void> EncryptNewMesh(const Config& config, store::Store& store, bool allow_plain);
+
+/// Gives a cluster that is set up by hand HTTPS and an encrypted mesh, as `setup` does. It does
+/// nothing once the cluster has a node or an administrator's key.
+Result<void> EncryptNewCluster(const Config& config, store::Store& store, bool allow_plain_mesh);
 
 }  // namespace sf

@@ -35,6 +35,7 @@
 #include "node/base/number.h"
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/one_architecture.h"
+#include "node/cluster/storage_id.h"
 #include "node/commands/firewall_check.h"
 #include "node/commands/server_check.h"
 #include "node/daemon/certificates.h"
@@ -117,14 +118,17 @@ Finding CheckMtu(const Config& config, const std::vector<NodeRecord>& nodes) {
 }
 
 /// As the daemon has reported it.
-Finding CheckEncryption(const Config& config, const std::vector<NodeRecord>& nodes) {
+Finding CheckEncryption(const Config& config, const store::ClusterStore& cluster,
+                        const std::vector<NodeRecord>& nodes) {
   const auto own = std::ranges::find(nodes, NodeId(config.node_name), &NodeRecord::name);
   if (own == nodes.end()) return {"mesh", Verdict::kOk, "this node has not started yet", ""};
-  if (own->mesh_problem.empty())
-    return {
-        "mesh", Verdict::kOk,
-        own->mesh_stage == static_cast<int>(net::Encryption::kOnly) ? "encrypted" : "not encrypted",
-        ""};
+  if (own->mesh_problem.empty()) {
+    constexpr int kEncrypted = static_cast<int>(net::Encryption::kOnly);
+    if (own->mesh_stage == kEncrypted) return {"mesh", Verdict::kOk, "encrypted", ""};
+    if (cluster.GetOrEmpty(store::kMeshEncryption) == std::to_string(kEncrypted))
+      return {"mesh", Verdict::kOk, "this node has not reported its encryption yet", ""};
+    return {"mesh", Verdict::kNote, "not encrypted", "run sudo sf-node encrypt mesh"};
+  }
   return {"mesh", Verdict::kFailed, own->mesh_problem,
           fmt::format("all nodes need WireGuard in the kernel, wireguard-tools, and {}/udp open",
                       config.gossip_port + 1)};
@@ -168,7 +172,7 @@ std::vector<Finding> CheckDatabase(const Config& config) {
           {"MySQL", advice.empty() ? Verdict::kOk : Verdict::kNote, settings, advice},
           std::move(clock),
           CheckMtu(config, nodes),
-          CheckEncryption(config, nodes)};
+          CheckEncryption(config, store->cluster, nodes)};
 }
 
 /// Whether files in `folder` can bypass the host's cache, as QEMU opens the disks of guests.
@@ -272,7 +276,12 @@ Finding CheckHttps(const Config& config) {
   if (const std::string& problem = (*certificates)->public_problem(); !problem.empty())
     return {"HTTPS", Verdict::kFailed, problem,
             "set API_PUBLIC_CERT as docs/https.md describes it"};
-  if ((*certificates)->server() == nullptr) return {"HTTPS", Verdict::kOk, "plain HTTP", ""};
+  if ((*certificates)->server() == nullptr) {
+    if (StorageId(config).empty())
+      return {"HTTPS", Verdict::kOk, "this node has not started yet", ""};
+    return {"HTTPS", Verdict::kNote, "plain HTTP, so keys travel unencrypted",
+            "give the nodes certificates: see docs/https.md"};
+  }
   const std::string concern = (*certificates)->Concern();
   if (concern.empty()) return {"HTTPS", Verdict::kOk, "certificate is usable", ""};
   return {"HTTPS", Verdict::kNote, "the certificate: " + concern, "renew it: see docs/https.md"};

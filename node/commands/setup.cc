@@ -17,7 +17,9 @@
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/storage_id.h"
 #include "node/commands/backup/revive.h"
+#include "node/commands/clear_host.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/new_address.h"
@@ -37,6 +39,7 @@
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
 #include "node/options/late_network.h"
+#include "node/store/revival.h"
 
 namespace sf {
 namespace {
@@ -190,6 +193,21 @@ Result<void> ProvideDatabase(Config& config, OptionTexts& options, const std::st
   return {};
 }
 
+/// For a machine that has been a node before.
+Result<void> CheckCanResume(const Invocation& invocation, const ClusterSecrets& known) {
+  if (invocation.config.sql.hosts.empty()) {
+    return Fail(Code::kConflict,
+                "this machine is a node of the cluster {}, but SQL_URL is not set: copy it from {}"
+                " of another node, or join the cluster again",
+                known.cluster_id, invocation.config_file);
+  }
+  return invocation.backup_folder.empty() ? CheckWasNotRefused(invocation.config) : Result<void>();
+}
+
+bool HasNoCluster(const Config& config) {
+  return config.sql.hosts.empty() || store::HasTables(OpenStore(config)->database) == false;
+}
+
 /// Returns nothing without --from.
 Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
                                            const Result<ClusterSecrets>& known) {
@@ -210,7 +228,11 @@ Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
 /// Returns the number of files that it could not restore.
 Result<std::size_t> UseBackup(const Revival& revival, Config& config, OptionTexts& options,
                               const std::string& config_file) {
-  if (RecallSecrets(config)) {
+  TRY(MakeFolders(config.storage_path));
+  const bool is_node = RecallSecrets(config).has_value();
+  // A recovery deletes all nodes of the backup, and this machine may have been one of them.
+  if (!is_node || WasDeleted(config)) TRY(RenewStorageId(config));
+  if (is_node) {
     fmt::print(
         "This machine is already a node of that cluster, so only missing and damaged files are "
         "restored.\n");
@@ -230,12 +252,7 @@ Result<void> SetUp(const Invocation& invocation) {
   const PortRanges public_ports =
       TRY(ReadPublicPorts(config, invocation.public_ports.value_or("")));
   const auto known = RecallSecrets(config);
-  if (known && config.sql.hosts.empty()) {
-    return Fail(Code::kConflict,
-                "this machine is a node of the cluster {}, but SQL_URL is not set: copy it from {}"
-                " of another node, or join the cluster again",
-                known->cluster_id, invocation.config_file);
-  }
+  if (known) TRY(CheckCanResume(invocation, *known));
   const std::optional<Revival> revival = TRY(FindRevival(invocation, known));
   if (known && invocation.dry_run) {
     fmt::print("This machine is already a node. Setup would run any missing steps and checks.\n");
@@ -248,6 +265,9 @@ Result<void> SetUp(const Invocation& invocation) {
     return Fail(Code::kConflict,
                 "aborted, nothing was changed; pass --yes to skip the confirmation");
   }
+  // MakeNode() checks this too, but only after the database has been created.
+  if (!known && !invocation.allow_plain_mesh && (revival || HasNoCluster(config)))
+    TRY(CheckCanEncryptMesh(config));
   OptionTexts options = invocation.given;
   if (known) {
     // The daemon must not wait for an address that the operator has replaced.
@@ -286,7 +306,8 @@ Result<void> SetUp(const Invocation& invocation) {
 Result<void> Join(const Invocation& invocation) {
   Config config = invocation.config;
   TRY(CheckCanBegin(config));
-  if (const auto known = RecallSecrets(config); known && !config.sql.hosts.empty()) {
+  if (const auto known = RecallSecrets(config);
+      known && !config.sql.hosts.empty() && !WasDeleted(config)) {
     return Fail(Code::kConflict,
                 "this machine is already a node of cluster {}: to complete or check it, run sudo "
                 "sf-node setup; to leave the cluster, run sudo sf-node clear-host --all",
@@ -305,6 +326,7 @@ Result<void> Join(const Invocation& invocation) {
   config.sql = TRY(ParseSqlUrl(shared.at("SQL_URL")));
   TRY(RemoveAll(DatabasePasswordPath(config)));
   TRY(MakeFolders(config.storage_path));
+  TRY(RenewStorageId(config));
   if (shared.contains(store::kServerAuthority) && options.contains("SQL_TLS_CA") &&
       !Exists(options["SQL_TLS_CA"])) {
     options["SQL_TLS_CA"] = config.storage_path / "server_authority.pem";
@@ -333,7 +355,7 @@ Result<Config> MakeNode(Config config, OptionTexts options, const Invocation& in
   TRY(AddCertificate(config, *store, options));
   TRY(PublishOwnDatabase(config, *store));
   if (TRY(store->nodes.List()).empty()) {
-    TRY(EncryptNewMesh(config, *store));
+    TRY(EncryptNewMesh(config, *store, invocation.allow_plain_mesh));
     if (HasOwnDatabase(config) && Exists(DatabaseClientsPath(config)))
       TRY(CloseNewDatabase(*store));
   }

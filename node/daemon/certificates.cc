@@ -56,6 +56,19 @@ bool IsGood(const std::filesystem::path& path, const Config& config) {
          server.expires() - std::chrono::system_clock::now() > kRenewBefore;
 }
 
+/// Every daemon without a certificate of its own uses the authority if this setting exists.
+constexpr const char* kAutomaticHttps = "automatic_https";
+
+/// This file marks the node's certificate as adopted. The daemon cannot write its options.
+std::filesystem::path AdoptionPath(const Config& config) {
+  return config.storage_path / "certificates/automatic";
+}
+
+void UseNodeCertificate(Config& config) {
+  config.api_tls_cert = config.api_tls_key = NodeCertificatePath(config.storage_path);
+  if (config.api_tls_ca.empty()) config.api_tls_ca = AuthorityPath(config.storage_path);
+}
+
 Result<void> Issue(const Config& config, const http::CertifiedKey& authority) {
   const auto path = NodeCertificatePath(config.storage_path);
   auto name = RunChild({"hostname", "--fqdn"}, {});
@@ -209,7 +222,7 @@ std::filesystem::path AuthorityPath(const std::filesystem::path& storage) {
 Result<void> CreateAuthority(const Config& config, store::Store& store) {
   const http::CertifiedKey made = http::CreateAuthority(config.zone);
   TRY(store.cluster.GetOrMake(kAuthoritySetting, made.key + made.certificate));
-  return {};
+  return store.cluster.Set(kAutomaticHttps, "1");
 }
 
 Result<bool> HasAuthority(store::Store& store) {
@@ -241,6 +254,19 @@ Result<void> EnsureNodeCertificate(const Config& config, store::Store& store) {
   const std::string issuer = store::CertificatesOf({authority.used});
   if (ReadWhole(path).value_or("").ends_with(issuer) && IsGood(path, config)) return {};
   return Issue(config, {issuer, authority.used});
+}
+
+Result<bool> AdoptCertificate(Config& config, store::Store& store) {
+  if (!config.api_tls_cert.empty() || TRY(store.cluster.GetOrEmpty(kAutomaticHttps)).empty())
+    return false;
+  UseNodeCertificate(config);
+  TRY(EnsureNodeCertificate(config, store));
+  TRY(WriteWhole(AdoptionPath(config), "", Readable::kByAll, Durability::kLasting));
+  return true;
+}
+
+void RecallCertificate(Config& config) {
+  if (config.api_tls_cert.empty() && Exists(AdoptionPath(config))) UseNodeCertificate(config);
 }
 
 Result<void> RenewNodeCertificate(const Config& config, store::Store& store) {

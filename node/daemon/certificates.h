@@ -84,8 +84,8 @@ class Certificates {
   std::chrono::sys_days concern_reported_;
 };
 
-// The cluster's own certificate authority, which `sf-node setup` creates. Its key is in the
-// database, so that every node can issue and renew its own certificate.
+// The cluster's own certificate authority, which `setup` or `bootstrap-system-key` creates. Its key
+// is in the database, so that every node can issue and renew its own certificate.
 
 /// The file of this node's certificate and its key.
 std::filesystem::path NodeCertificatePath(const std::filesystem::path& storage);
@@ -105,7 +105,13 @@ Result<void> TrustAuthority(const Config& config, const store::SharedSecret& aut
 /// Issues a certificate if API_TLS_CERT is NodeCertificatePath(), and that one is missing, is for
 /// another address, expires within a month, or is from another authority.
 Result<void> EnsureNodeCertificate(const Config& config, store::Store& store);
-/// The same for a node that stays in its cluster. Asks the database only if there is a need.
+/// Gives a node without API_TLS_CERT a certificate of the authority, so that a daemon joins with
+/// HTTPS by starting. Clusters from before 0.7.0 are left as they are. Returns whether it did.
+Result<bool> AdoptCertificate(Config& config, store::Store& store);
+/// Sets the options for a certificate that was adopted earlier. It does not use the database.
+void RecallCertificate(Config& config);
+/// Like EnsureNodeCertificate(), for a node that stays in its cluster. Asks the database only if
+/// there is a need.
 Result<void> RenewNodeCertificate(const Config& config, store::Store& store);
 
 }  // namespace sf

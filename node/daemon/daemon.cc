@@ -24,6 +24,7 @@
 #include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_metrics.h"
+#include "node/cluster/storage_id.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_metrics.h"
 #include "node/daemon/settings.h"
@@ -40,7 +41,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Result<Ground> PrepareGround(const Config& config) {
+Result<Ground> PrepareGround(Config config) {
   auto certificates = TRY(Certificates::Read(config));
   Templates templates = TRY(Templates::Load(config.template_path));
   TRY(compute::CheckDomainTemplate(templates, config.guest_architecture));
@@ -48,15 +49,18 @@ Result<Ground> PrepareGround(const Config& config) {
   TRY(net::CheckNatTemplates(templates));
   TRY(images::ReadShortNames(templates, config.guest_architecture));
   TRY(net::CheckNicTemplate(templates));
+  TRY(CheckWasNotRefused(config));
   TRY(AwaitStorage(config));
   TRY(MakeFolders(config.storage_path));
   StorageLock lock = TRY(StorageLock::Take(config.storage_path));
+  log::IfFailed("saving the id of the storage", KeepStorageId(config));
   TRY(KeepNodeName(config));
   log::IfFailed("saving the node's address", RememberAddress(config));
   auto accelerator = TRY(ChooseAccelerator(config));
   auto store = OpenStore(config);
   const FirstSecrets first = TRY(AwaitSecrets(config, *store));
   if (!first.remembered) {
+    if (TRY(AdoptCertificate(config, *store))) certificates = TRY(Certificates::Read(config));
     const auto renewed = EnsureNodeCertificate(config, *store);
     if (!renewed) log::Warn("the certificate is not renewed error={}", renewed.error().message);
     (void)certificates->Refresh();
@@ -90,6 +94,8 @@ std::unique_ptr<http::LocalServer> ServeLocally(const Config& config, api::Api& 
 Result<std::unique_ptr<Daemon>> Daemon::Build(const Config& config) {
   Ground ground = TRY(PrepareGround(config));
   auto daemon = std::unique_ptr<Daemon>(new Daemon(std::move(ground)));
+  if (const auto& refusal = daemon->core_.first.refusal)
+    return tl::unexpected(daemon->EndWith(*refusal));
   daemon->AddMetrics();
   TRY(daemon->front_.server.Listen());
   TRY(daemon->RecoverFiles());
@@ -122,7 +128,7 @@ void Daemon::AddMetrics() {
 Result<void> Daemon::Register() {
   ram_ratio_ = TRY(RamRatio(core_.config, *core_.store));
   TRY(core_.expiry.Begin());
-  TRY(core_.store->nodes.Register(Describe()));
+  TRY(core_.store->nodes.Register(Describe(), StorageId(core_.config)));
   return EnsureFloatingNetwork(core_.config, *core_.store);
 }
 
@@ -153,13 +159,30 @@ Result<void> Daemon::RegisterLate() {
   const auto found = FetchSecrets(core_.config, *core_.store);
   auto done = found ? Register() : Result<void>(tl::unexpected(found.error()));
   if (!done && done.error().code == Code::kUnavailable) return done;
-  core_.loop.Post([this, done] {
-    registered_ = true;
-    if (done) return log::Info("the database answers, and knows this node again");
-    fatal_ = done.error().message;
+  if (!done) Abort(done.error());
+  if (done) log::Info("the database answers, and knows this node again");
+  core_.loop.Post([this] { registered_ = true; });
+  return {};
+}
+
+void Daemon::Abort(const Error& error) {
+  core_.loop.Post([this, error] {
+    fatal_ = error;
     core_.loop.Stop();
   });
-  return {};
+}
+
+// Other instances may have the addresses of these guests by now.
+Error Daemon::EndWith(Error error) {
+  if (error.code != Code::kForbidden) return error;
+  const auto removed = guests_.reconciler.RemoveStrays();
+  if (removed) {
+    log::IfFailed("saving the refusal", RememberRefusal(core_.config, error.message));
+    return error;
+  }
+  // With this code, systemd starts the daemon for another attempt.
+  return {Code::kUnavailable,
+          fmt::format("cannot stop the guests: {}; {}", removed.error().message, error.message)};
 }
 
 // Joins the cluster through the operator's seeds, and through the nodes that the database knows or
@@ -207,7 +230,7 @@ Result<void> Daemon::JoinCluster() {
                          .on_role_changed = [this] { TellServices(); },
                          .on_name_taken =
                              [this](const std::string& what) {
-                               fatal_ = what;
+                               fatal_ = Error{Code::kConflict, what};
                                core_.loop.Stop();
                              }}));
   AddClusterMetrics(core_.metrics, core_.self, *core_.cluster);
@@ -257,7 +280,7 @@ Result<void> Daemon::Run() {
   if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
   log::IfFailed("saving the rows", saved_rows_.Save(*core_.rows.Last()));
-  if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
+  if (fatal_) return tl::unexpected(EndWith(*fatal_));
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);
   }

@@ -41,6 +41,11 @@ class Daemon {
   Result<void> Register();
   Result<void> RegisterLate();  // It runs on a worker.
   Result<void> JoinCluster();
+  /// Ends the daemon with this error. Any thread may call it.
+  void Abort(const Error& error);
+  /// Returns the error with which the daemon ends. If this node was deleted, it first stops the
+  /// guests and sets their disks aside. No worker may run.
+  Error EndWith(Error error);
   void Schedule();
   void AddJobs();
   void AddKeepers();
@@ -112,7 +117,7 @@ class Daemon {
   /// Only BringBooksUpToDate() uses it.
   std::chrono::steady_clock::time_point books_due_ = started_;
   bool stopping_ = false;
-  std::string fatal_;  ///< It says why the daemon had to stop, unless a signal stopped it.
+  std::optional<Error> fatal_;  ///< It says why the daemon had to stop, unless a signal stopped it.
 };
 
 }  // namespace sf

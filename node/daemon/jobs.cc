@@ -12,6 +12,7 @@
 #include "node/base/log.h"
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/own_backups.h"
+#include "node/cluster/storage_id.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
@@ -76,8 +77,12 @@ Result<void> Daemon::Heartbeat() {
   const auto sent = std::chrono::steady_clock::now();
   auto done = core_.store->nodes.Heartbeat(node);
   if (!done && done.error().code == Code::kNotFound) {
-    log::Warn("this node was deleted while it was away, and joins as a new one");
-    done = core_.store->nodes.Register(node);
+    // Either this node was deleted while it was away, or a restore has lost its row.
+    done = core_.store->nodes.Register(node, StorageId(core_.config));
+    if (!done && done.error().code == Code::kForbidden) {
+      Abort(done.error());
+      return done;
+    }
     log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   }
   // A heartbeat needs no new space, so it also succeeds on a full disk.

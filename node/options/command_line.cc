@@ -89,6 +89,8 @@ const std::map<std::string, Command> kCommands = {
     {"config", Command::kPrint}};
 
 constexpr const char* kYesHelp = "do not ask for confirmation";
+constexpr const char* kPlainMeshHelp =
+    "if WireGuard does not work on this host, send the guests' traffic between nodes unencrypted";
 constexpr const char* kJsonHelp = "print JSON";
 
 /// The commands that make a host a node.
@@ -107,6 +109,7 @@ void AddSetupCommands(CLI::App& app, CommandLine& line) {
       ->check(CLI::ExistingPath);
   setup->add_flag("--yes", line.yes, kYesHelp);
   setup->add_flag("--dry-run", line.dry_run, "print the plan, and change nothing");
+  setup->add_flag("--allow-plain-mesh", line.allow_plain_mesh, kPlainMeshHelp);
   setup->add_flag("--open-ports", line.open_ports, kOpenPorts);
   setup
       ->add_option_function<std::string>(
@@ -246,8 +249,13 @@ void AddSecurityCommands(CLI::App& app, CommandLine& line) {
       ->required()
       ->check(CLI::IsMember({"mesh", "database"}));
   encrypt->add_flag("--off", line.off, "stop encrypting the mesh");
-  auto* const bootstrap = app.add_subcommand("bootstrap-system-key",
-                                             "Add an administrator's key to the namespace system.");
+  auto* const bootstrap =
+      app.add_subcommand("bootstrap-system-key",
+                         "Add an administrator's key to the namespace system. In a new cluster, "
+                         "this also sets up HTTPS and an encrypted mesh.");
+  bootstrap->add_flag("--allow-plain-mesh", line.allow_plain_mesh, kPlainMeshHelp);
+  bootstrap->add_flag("--plain", line.plain,
+                      "leave a new cluster with plain HTTP and an unencrypted mesh");
   bootstrap->add_option("--key-name", line.key_name, "name of the key (default: bootstrap)");
   bootstrap->add_option(
       "--key-file", line.key_file,

@@ -175,6 +175,8 @@ struct Invocation {
   bool replace = false;                     ///< kRestore
   bool yes = false;                         ///< kSetup, kRecoverDatabase: ask nothing
   bool dry_run = false;                     ///< kSetup
+  bool allow_plain_mesh = false;            ///< kSetup, kBootstrapSystemKey
+  bool plain = false;                       ///< kBootstrapSystemKey
   bool open_ports = false;                  ///< kSetup, kJoin
   std::optional<std::string> public_ports;  ///< kSetup; none: they stay as they are
   std::string netblock;                     ///< kAdmitToDatabase, kDenyDatabase

@@ -235,7 +235,7 @@ std::vector<ConfigOption> ApiOptions() {
        "", SetTrustedProxies},
       {"API_TLS_CERT", "FILE",
        "The certificate for NODE_IP with its intermediate certificates, as PEM. If it is set, the "
-       "API\nspeaks HTTPS only. Empty: plain HTTP.",
+       "API\nspeaks HTTPS only. Empty: one from the cluster's CA, or else plain HTTP.",
        "", Text(&Config::api_tls_cert, IsAbsolutePathOrEmpty)},
       {"API_TLS_KEY", "FILE",
        "The private key of the certificate, as PEM. Only its owner may have access to the file.",

@@ -180,6 +180,19 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   return found;
 }
 
+Result<void> Reconciler::RemoveStrays() {
+  const Actual actual = TRY(Look());
+  const auto rows = TRY(rows_.Fresh());
+  Result<void> all;
+  for (const Action& action : Compare(*rows, actual).actions) {
+    if (!IsForStray(action)) continue;
+    const auto& stray = std::get<RemoveInstance>(action);
+    if (auto removed = builder_.Remove(stray.id, EndingOf(stray)); !removed)
+      all = std::move(removed);
+  }
+  return all;
+}
+
 // Reads the actual state before the rows. A row is written before anything is created for it, so in
 // this order, a domain without a row belongs to a deleted instance, and not to a new one. Older
 // rows are enough for all other actions, because each of them compares its rows again.

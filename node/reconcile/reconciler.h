@@ -89,6 +89,9 @@ class Reconciler {
   }
   /// Begins no new jobs, and ends downloads. The pool's Stop() waits for running jobs.
   void Stop();
+  /// Removes the instances without a row at once, for a node that was deleted. It blocks, and no
+  /// other job may run.
+  Result<void> RemoveStrays();
 
   /// The last errors of the steps that make no progress, by object. Thread: any.
   std::map<std::string, std::string> Stalls() const {

@@ -42,7 +42,7 @@ class Job:
 class Daemon:
     @staticmethod
     def bootstrap(build):
-        subprocess.run([build / "node/sf-node", "bootstrap-system-key"], check=True,
+        subprocess.run([build / "node/sf-node", "bootstrap-system-key", "--plain"], check=True,
                        stdout=subprocess.DEVNULL, env={**os.environ, "SHAKENFIST_SYSTEM_KEY": KEY})
 
     def __init__(self, build):

@@ -32,6 +32,7 @@ constexpr Fates kFates[] = {{"architecture", kBackup, kBackup, kBackup, kBackup}
                             {"ram_overcommit_ratio", kBackup, kBackup, kBackup, kBackup},
                             {"public_ports", kBackup, kBackup, kBackup, kBackup},
                             {"default_reach", kBackup, kBackup, kBackup, kBackup},
+                            {"automatic_https", kBackup, kBackup, kBackup, kBackup},
                             {"restored_at", kBackup, kBackup, kBackup, kBackup},
                             {"saved_at", kBackup, kBackup, kBackup, kNone},
                             {"mesh_encryption", kBackup, kBackup, kBackup, kNone},

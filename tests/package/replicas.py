@@ -47,7 +47,7 @@ def install_next_mariadb(machine: MachineWithDisk) -> None:
 
 def form_cluster(first: Machine, *others: Machine) -> None:
     does("there is a first node", first,
-         f"sf-node setup --yes && SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
+         f"sf-node setup --yes --allow-plain-mesh && SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
     for machine in others:
         does(f"{machine.name} joins", machine, f"sf-node join {token_in(first.run('sf-node setup').stdout)}")
 

@@ -24,7 +24,7 @@ def site(boot: Callable[..., list[Machine]]) -> list[Machine]:
         does(f"{machine.name} has the package", machine,
              "set -e; cat >/etc/restic.env; rm -rf /etc/shakenfist; dpkg -i /this.deb; mkdir -p /mnt/backup",
              typed=re.sub("sftp:.*", "/srv/vault", SETTINGS))
-    said = does("there is a cluster", machines[0], "sf-node setup --yes")
+    said = does("there is a cluster", machines[0], "sf-node setup --yes --allow-plain-mesh")
     check("setup mentions notifications", "sf-node notify" in said, said)
     does("it has a user's data, and a heartbeat", machines[0], f"""set -e; sf namespace create ann
         {ANN} instance create box 1 128 -d 1; echo notes >/notes; {ANN} artifact upload /notes notes
@@ -62,7 +62,8 @@ def test_a_drill_gets_the_nightly_snapshot_from_restic_and_sends_nothing(site: l
     comes("the service sends its heartbeat", real, "journalctl -u monitor | grep GET")
     shutil.copytree(real.disk / "vault", drill.disk / "vault")
     does("another machine fetches the copy", drill, FETCH)
-    said = does("and recovers the cluster", drill, "sf-node setup --yes --from /mnt/backup/shakenfist")
+    said = does("and recovers the cluster", drill,
+                "sf-node setup --yes --allow-plain-mesh --from /mnt/backup/shakenfist")
     check("it mentions the notifications", "Notifications are not restored" in said, said)
     does("which are off", drill, "sf-node notify | grep 'are off'")
     comes("the drill leaves the address to production", drill,

@@ -73,7 +73,7 @@ def test_setup_makes_the_first_node(first, noted):
     does("and has done nothing", first, "! test -e /srv/shakenfist && ! systemctl is-active sf-node sf-database")
 
     began = time.monotonic()
-    said = does("a machine becomes the first node", first, "sf-node setup --yes", user="ada")
+    said = does("a machine becomes the first node", first, "sf-node setup --yes --allow-plain-mesh", user="ada")
     print(f"         in {time.monotonic() - began:.0f} s\n{said}")
     (_, shown), = manual.session(manual.section("What setup does"))
     check("it prints what the manual shows", not (misfits := manual.misfits(shown, said)), misfits)

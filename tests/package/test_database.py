@@ -79,7 +79,7 @@ def test_the_database_moves_from_a_server_of_the_operator(machines):
            "GRANT ALL ON own.* TO own\" 2>/dev/null; do sleep 0.2; done'")
     does("an operator has a MariaDB", first, own)
     first.run(f"umask 077; echo 'mysql://own:secret@{first.address}/own' >/sql-url")
-    setup = does("a cluster uses it", first, "sf-node setup --yes --sql-url /sql-url")
+    setup = does("a cluster uses it", first, "sf-node setup --yes --allow-plain-mesh --sql-url /sql-url")
     does("with a second node", second, f"sf-node join {token_in(setup)}")
     begin_to_write(second)
     goes_on(second, [first], "which writes")
@@ -98,7 +98,9 @@ def test_a_second_replica_joins(machines):
     first, second, _ = machines
     first.run(f"mv {GALERA} {GALERA}.away")
     does("the link of the mesh exists, but wg cannot configure it", first, "ip link add sf-wg-13003 type bridge")
-    said = does("a machine becomes the first node, with a database without copies", first, "sf-node setup --yes")
+    refuses("setup stops without encryption", first, "sf-node setup --yes", "add --allow-plain-mesh")
+    said = does("a machine becomes the first node, with a database without copies", first,
+                "sf-node setup --yes --allow-plain-mesh")
     check("and without an encryption that would not work", "is not encrypted: wg " in said, said)
     first.run("ip link delete sf-wg-13003")
     does("the database is used", first, "sf namespace set-metadata system before copies")
@@ -107,7 +109,7 @@ def test_a_second_replica_joins(machines):
              lambda: log_of([first]))
     first.run(f"mv {GALERA}.away {GALERA}")
     first.run(r"""sed -i 's/"key": "/&of-an-earlier-cluster/; s/https:/http:/' ~/.shakenfist""")
-    setup = does("with galera-4, setup allows copies of it", first, "sf-node setup --yes")
+    setup = does("with galera-4, setup allows copies of it", first, "sf-node setup --yes --allow-plain-mesh")
     does("and replaces a key for sf that is no longer valid", first, "sf node list")
     if LONG:
         time_changes(first, 1)

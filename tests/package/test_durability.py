@@ -124,7 +124,7 @@ def cut_until_complete(machine: MachineWithDisk, command: Callable[[], str]) -> 
 
 def test_setup_and_join_are_completed_by_repeating_them(new_machines: NewMachines) -> None:
     first, second = machines = new_machines(2)
-    cut_until_complete(first, lambda: "sf-node setup --yes")
+    cut_until_complete(first, lambda: "sf-node setup --yes --allow-plain-mesh")
     comes("the first node starts by itself, and sf has its key", first, "sf namespace create first")
 
     def join() -> str:

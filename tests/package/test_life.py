@@ -116,6 +116,9 @@ class Life:
         self.add_copy([each for each in self.members if each is not lost])
         lost.boot()
         self.wait(lambda: not (lost.disk / "shakenfist/database/ibdata1").exists(), "its copy is removed")
+        if not self.old:
+            self.wait(lambda: (lost.disk / "shakenfist/storage_refused").exists(), "its daemon is refused")
+            self.type(lost, "sf-node clear-host && systemctl start sf-node", patient=True)
 
     def switch_off(self, how):
         off = self.random.sample(self.members, self.random.randint(1, len(self.members)))
@@ -238,7 +241,8 @@ def test_setup_makes_the_first_node(life):
         life.type(machine, "echo SHUTDOWN_TIMEOUT=1 >/etc/default/libvirt-guests;"
                   f"rm -rf /etc/shakenfist; dpkg -i {'/srv/old.deb' if life.old else '/this.deb'}")
     first = life.machines[0]
-    life.type(first, "sf-node setup --yes && SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
+    flags = "--yes" if life.old else "--yes --allow-plain-mesh"
+    life.type(first, f"sf-node setup {flags} && SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
     life.members.append(first)
     threading.Thread(target=life.write, daemon=True).start()
 

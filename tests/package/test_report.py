@@ -40,7 +40,8 @@ def log_as(node: Machine, unit: str, text: str) -> None:
 
 
 def test_a_report_has_all_parts(node: Machine) -> None:
-    does("it becomes a node", node, f"sf-node setup --yes --log-level debug --image-allow {node.address}")
+    does("it becomes a node", node,
+         f"sf-node setup --yes --allow-plain-mesh --log-level debug --image-allow {node.address}")
     parts = report(node)
     assert "contains names and addresses" in parts[""]
     for title, text in {"Version": "sf-node 0.", "Packages": "libvirt0", "Processors": "Model name",

@@ -52,6 +52,35 @@ Result<void> CheckNameIsFree(Session& session, const NodeRecord& node) {
               node.name, rows.front().Text(0), rows.front().Real(2));
 }
 
+Result<void> CheckStorage(auto& database, const std::string& storage_id) {
+  // A directory that only 0.6.0 has registered has no row, and its id is its node's name.
+  const auto deleted = TRY(
+      database.Query("SELECT n.name FROM nodes n LEFT JOIN node_storage s ON s.id = ?"
+                     " WHERE n.name = COALESCE(s.node, ?) AND (n.state = 'deleted' OR s.refused)",
+                     storage_id, storage_id));
+  if (deleted.empty()) return {};
+  return Fail(Code::kForbidden,
+              "this machine was node {}, which was deleted from the cluster. To add it again, run "
+              "sudo sf-node join TOKEN; or run sudo sf-node clear-host, and start the daemon",
+              deleted[0].Text(0));
+}
+
+/// Call before the row of the node is written, because that ends its state deleted.
+Result<void> ClaimStorage(Session& session, const NodeId& node, const std::string& storage_id) {
+  const auto before = TRY(session.Query("SELECT state FROM nodes WHERE name = ? FOR UPDATE", node));
+  TRY(CheckStorage(session, storage_id));
+  if (!before.empty() && before[0].Text(0) == "deleted") {
+    TRY(session.Execute("INSERT IGNORE INTO node_storage (id, node) VALUES (?, ?)", node, node));
+    TRY(session.Execute("UPDATE node_storage SET refused = TRUE WHERE node = ?", node));
+  }
+  if (storage_id.empty()) return {};
+  TRY(
+      session.Execute("INSERT INTO node_storage (id, node) VALUES (?, ?) ON DUPLICATE KEY UPDATE "
+                      "node = VALUES(node)",
+                      storage_id, node));
+  return {};
+}
+
 /// Writes what may change while the node runs.
 Result<void> Report(auto& database, const NodeRecord& node) {
   const auto changed = TRY(database.Execute(
@@ -129,8 +158,9 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
 
 }  // namespace
 
-Result<void> NodeStore::Register(const NodeRecord& node) {
+Result<void> NodeStore::Register(const NodeRecord& node, const std::string& storage_id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(ClaimStorage(session, node.name, storage_id));
     TRY(CheckNameIsFree(session, node));
     // Its join has admitted the address that it had then. Another machine may get that one.
     for (const Row& old :
@@ -151,6 +181,10 @@ Result<void> NodeStore::Register(const NodeRecord& node) {
   });
 }
 
+Result<void> NodeStore::CheckNotDeleted(const std::string& storage_id) const {
+  return CheckStorage(database_, storage_id);
+}
+
 Result<void> NodeStore::Heartbeat(const NodeRecord& node) { return Report(database_, node); }
 
 Result<void> NodeStore::Beat(const NodeId& node) {
@@ -163,7 +197,8 @@ Result<void> NodeStore::Beat(const NodeId& node) {
 
 Result<void> NodeStore::SetState(const NodeId& node, std::string_view state) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(session.Execute("UPDATE nodes SET state = ? WHERE name = ?", state, node));
+    TRY(session.Execute("UPDATE nodes SET state = ? WHERE name = ? AND state <> 'deleted'", state,
+                        node));
     return AddEvent(session, events_, node, fmt::format("node {}", state));
   });
 }

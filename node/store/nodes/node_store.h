@@ -27,7 +27,11 @@ class NodeStore {
 
   /// Creates or updates this node's row, in state created. kConflict, with the other's address, if
   /// another live node has the name: its row has another address and a recent heartbeat.
-  Result<void> Register(const NodeRecord& node);
+  /// kForbidden as in CheckNotDeleted().
+  Result<void> Register(const NodeRecord& node, const std::string& storage_id = "");
+  /// kForbidden if this storage directory belongs to a node that was deleted, even if another
+  /// machine has its name now. The message says how to add it again.
+  Result<void> CheckNotDeleted(const std::string& storage_id) const;
   /// kNotFound if the node was deleted.
   Result<void> Heartbeat(const NodeRecord& node);
   /// Writes only the time, which is cheap enough for every second.

@@ -66,6 +66,7 @@ inline constexpr auto kSettings = [] {
       {"ram_overcommit_ratio", kUncached, kBackup, kKept},
       {"public_ports", Saved(&C::public_ports), kBackup, kKept},
       {"default_reach", Saved(&C::default_reach), kBackup, kKept},
+      {"automatic_https", kUncached, kBackup, kKept},
       {"restored_at", kUncached, kBackup, kKept},
       {"saved_at", Saved(&C::saved_at), kBackup, kDropped},
       // Without it, each node stays as it is. An earlier stage would undo a later encryption.

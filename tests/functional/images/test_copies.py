@@ -135,6 +135,7 @@ class Copies(ThreeNodes):
         gone.stop()
         wait_for(lambda: self.states(first).get(gone.name) in ("left", "dead"), 20, "it has left", first.tail)
         self.admin.call("DELETE", f"/nodes/{gone.name}")
+        gone.lift_refusal()
         self.assertNotIn(gone.name, self.locations(blob))
         wait_for(lambda: self.locations(blob) == {first.name, third.name}, 45, "the third has it",
                  third.tail)

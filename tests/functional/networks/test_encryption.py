@@ -143,4 +143,5 @@ class Encryption(ThreeNodes):
         self.assertEqual(1, len(peers()))
         self.nodes[1].stop()
         self.client.call("DELETE", f"/nodes/{self.nodes[1].name}")
+        self.nodes[1].lift_refusal()
         wait_for(lambda: not peers(), 30, "a deleted node is no peer")

@@ -326,7 +326,7 @@ class FirstKey(NodeTest):
         node = Node(self.bed, "h1", name="opened", port=13250, storage="/srv/opened",
                     API_ADDRESS=f"{self.bed.address('h1')}, ::1")
         (self.bed.disk("h1") / "srv/first.key").write_text("from a file\n")
-        printed = node.tool("bootstrap-system-key")
+        printed = node.tool("bootstrap-system-key", "--plain")
         named = node.tool("bootstrap-system-key", "--key-name", "ci", "--key-file", "/srv/first.key")
         self.assertEqual((0, 0), (printed.returncode, named.returncode), (printed, named))
         self.assertEqual("Added key ci to namespace system.\n", named.stdout)

@@ -5,7 +5,7 @@ import os
 import signal
 
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import Node, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 NETBLOCK, ADDRESS = "10.13.0.0/24", "10.13.0.50"
@@ -64,6 +64,8 @@ class NodeLost(ThreeNodes):
                      f"'{self.victim.name}'; SELECT 1")
 
     def thaw(self):
+        if not self.victim.running():
+            return
         os.kill(self.victim.pid, signal.SIGCONT)
         os.kill(self.victim.process.pid, signal.SIGCONT)  # nsenter stops together with its child
 
@@ -126,7 +128,7 @@ class NodeLost(ThreeNodes):
 
     # ---- deleted ---------------------------------------------------------------------------------
 
-    def test_a_dead_node_is_deleted_with_its_instances_and_comes_back_as_a_new_one(self):
+    def test_a_dead_node_is_deleted_with_its_instances_and_stays_out(self):
         path = f"/nodes/{self.victim.name}"
         network = [{"network_uuid": "lost", "address": ADDRESS, "macaddress": "02:00:00:aa:bb:cc"}]
         uuid = self.create("held", network=network)
@@ -147,10 +149,51 @@ class NodeLost(ThreeNodes):
         self.create("heir", self.nodes[1], network=network)
 
         self.thaw()  # the node does not know yet that it was deleted
-        wait_for(lambda: self.shown() and self.shown()["state"] == "created", 15, "it joins again",
-                 self.victim.tail)
-        wait_for(lambda: not self.victim.leftovers(uuid), 20, "it removes what nobody wants",
-                 lambda: f"{self.victim.leftovers(uuid)}\n{self.victim.tail()}")
+        self.assert_refused()
+        self.assertEqual([], self.victim.leftovers(uuid))
+        self.assertIs(False, self.victim.set_aside().get(uuid))
+
+        # Neither a namesake nor another name lets it in.
+        namesake = Node(self.bed, self.victim.host, name=self.victim.name, database=self.database, port=self.port,
+                        storage="/srv/lost-namesake")
+        self.addCleanup(namesake.kill)
+        namesake.start()
+        self.wait_node("created")
+        namesake.stop()
+        for options in ({}, {"NODE_NAME": "other"}):
+            (self.victim.storage / "storage_refused").unlink()
+            self.victim.start(options, wait=False)
+            self.assertEqual(2, self.victim.ended(), self.victim.tail())
+        self.clear_host()
+
+    def assert_refused(self):
+        self.assertEqual(2, self.victim.ended(), self.victim.tail())
+        self.assertRegex(self.victim.tail(), "which was deleted from the cluster.*sf-node join.*sf-node clear-host")
+        self.assertIsNone(self.shown())
+
+    def clear_host(self, **options):
+        done = self.victim.tool("clear-host", options=options)
+        self.assertEqual(0, done.returncode, done)
+
+    def test_clearing_a_host_lifts_only_a_refusal_that_exists(self):
+        self.victim.stop()
+        self.clear_host()
+        self.client.call("DELETE", f"/nodes/{self.victim.name}")
+        self.victim.start(wait=False)
+        self.assert_refused()
+        self.clear_host(SQL_URL=None)  # A closed database does not answer it.
+        self.victim.start()
+        self.wait_node("created")
+
+    def test_a_machine_that_was_deleted_under_the_previous_release_stays_out(self):
+        wait_for((self.victim.storage / "picture.json").exists, 20, "it has saved its rows")
+        self.victim.stop()
+        self.client.call("DELETE", f"/nodes/{self.victim.name}")
+        (self.victim.storage / "storage_id").unlink()
+        self.bed.sql(self.database, f"DELETE FROM node_storage WHERE node = '{self.victim.name}'")
+        self.victim.start(wait=False)
+        self.assert_refused()
+        self.clear_host()
 
     def test_only_an_administrator_deletes_nodes(self):
         self.client.call("POST", "/auth/namespaces",
@@ -184,9 +227,10 @@ class NodeLost(ThreeNodes):
 
         self.client.call("DELETE", f"/nodes/{self.victim.name}")
         wait_for(lambda: not self.floods_to_victim(self.network["vxid"]), 10, "and no more")
-        self.victim.start()
-        wait_for(lambda: not self.victim.leftovers(uuid), 15, "it removes what nobody wants",
-                 self.victim.tail)
+        self.victim.start(wait=False)
+        self.assert_refused()
+        self.assertEqual(([], False), (self.victim.leftovers(uuid), self.victim.set_aside().get(uuid)))
+        self.victim.lift_refusal()
 
     # ---- metadata --------------------------------------------------------------------------------
 

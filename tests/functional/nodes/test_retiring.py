@@ -23,6 +23,9 @@ class RetiringCase(SfCommands, ThreeNodes):
         cls.client = cls.admin
 
     def setUp(self) -> None:
+        for node in self.nodes:
+            if not node.running():
+                node.lift_refusal()
         super().setUp()
         self.wait_well()
         self.drain_only(self.node)

@@ -161,6 +161,11 @@ class Bed:
         return self.addresses[int(host[1:]) - 1]
 
 
+@functools.cache
+def knows_plain(program):
+    return "--plain" in subprocess.check_output([program, "bootstrap-system-key", "--help"], text=True)
+
+
 class Node:
     """sf-node on a host: its process, its settings, and its objects on the host."""
 
@@ -215,7 +220,9 @@ class Node:
                               stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=120)
 
     def bootstrap(self):
-        done = self.tool("bootstrap-system-key", SHAKENFIST_SYSTEM_KEY=SYSTEM_KEY)
+        """Makes a cluster without encryption, which earlier releases do without a flag."""
+        plain = ["--plain"] if knows_plain(BUILD / self.program) else []
+        done = self.tool("bootstrap-system-key", *plain, SHAKENFIST_SYSTEM_KEY=SYSTEM_KEY)
         if done.returncode != 0:
             raise AssertionError(
                 f"bootstrap-system-key: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -235,6 +242,11 @@ class Node:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         if wait:
             wait_for(self.answers, 20, f"sf-node on {self.name} answers", self.tail)
+
+    def lift_refusal(self):
+        """Lets a deleted node start again. `clear-host` would also remove what the next test needs."""
+        (self.storage / "storage_id").write_text(os.urandom(16).hex())
+        (self.storage / "storage_refused").unlink(missing_ok=True)
 
     def answers(self):
         if self.process.poll() is not None:
