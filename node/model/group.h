@@ -33,6 +33,7 @@ struct Group {
   std::string ready = kReadyWhenCreated;  ///< when a member counts: created, agent, or tcp/PORT
   std::string ready_by = {};              ///< owner, port: the cluster has chosen it, or empty
   bool surge = false;                     ///< whether a change first adds a member
+  bool predates_job_isolation = true;     ///< whether a release before 0.7.0 has created it
   std::vector<PublishedPort> published = {};  ///< that lead to all members that are ready
   std::string problem = {};  ///< why a member is missing; empty: none is, or it is on its way
   nlohmann::json metadata = nlohmann::json::object();

@@ -42,6 +42,7 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
   };
   note("reaping snapshots", store.snapshots.Reap(kDeletedAge));
   note("ending undos", store.undos.WithdrawExpired());
+  note("deleting idle networks for jobs", store.networks.DeleteIdleJobsNetworks(kDay));
   std::vector<BatchedStep> steps = {
       {"reaping agent operations", [&](int limit) { return store.agent_operations.Reap(limit); }},
       {"reaping inline files",

@@ -167,6 +167,17 @@ void ListFields(Instance& instance, auto field) {
   field("version", instance.version);
 }
 
+/// SQL for the derived reach of the network `n`: that of its namespace, or else the cluster's list.
+inline constexpr char kDerivedReach[] =
+    "COALESCE((SELECT NULLIF(s.reach, '') FROM namespaces s WHERE s.name = n.namespace),"
+    " (SELECT NULLIF(c.value, '') FROM cluster c WHERE c.name = 'default_reach'), '@internet')";
+
+inline const char* ReachOfNetwork() {
+  static const std::string sql =
+      fmt::format("IF(n.reach = n.initial_reach, {}, n.reach)", kDerivedReach);
+  return sql.c_str();
+}
+
 void ListFields(Network& network, auto field) {
   field("uuid", network.uuid);
   field("name", network.name);
@@ -183,7 +194,7 @@ void ListFields(Network& network, auto field) {
   field("metadata", network.metadata);
   field("created_at", network.created_at);
   field("version", network.version);
-  field("reach", network.reach);
+  field("reach", network.reach, ReachOfNetwork());
   field("namespace_reach", network.namespace_reach,
         "(SELECT s.reach FROM namespaces s WHERE s.name = n.namespace)");
   field("any_address", network.any_address);
@@ -204,6 +215,7 @@ void ListFields(Group& group, auto field) {
   field("ready_by", group.ready_by);
   field("completed", group.completed);
   field("surge", group.surge);
+  field("predates_job_isolation", group.predates_job_isolation);
   field("published", group.published,
         "IF(LOCATE('|', g.published), g.published_from, g.published)");
   field("problem", group.problem);

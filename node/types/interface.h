@@ -24,6 +24,8 @@ inline constexpr std::size_t kMaxPorts = 32;
 inline constexpr std::int64_t kLastPort = 65535;
 /// A node makes the network of this name when a request first names it.
 inline constexpr const char* kDefaultNetwork = "default";
+/// Likewise. This one is isolated, and sf puts jobs there.
+inline constexpr const char* kJobsNetwork = "sf-jobs";
 inline constexpr const char* kNoAddress = "none";
 
 enum class InterfaceState : std::uint8_t { kInitial, kCreated, kDeleted, kError };

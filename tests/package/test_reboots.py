@@ -112,7 +112,8 @@ def test_a_single_node_restarts_and_others_join(farm: Farm) -> None:
     login.update(cacert="/ca.pem", apiurl=",".join(f"https://{node.address}:13000" for node in farm.nodes))
     farm.desk.run("umask 077; cat >~/.shakenfist", typed=json.dumps(login))
     does("there are a guest and a group", farm.desk, """set -e; sf image add tiny /tiny.qcow2
-        sf instance create box tiny --memory 128 -p second; sf group create pool tiny --memory 128 --keep 1""")
+        sf instance create box tiny --memory 128 -p second
+        sf group create pool tiny --memory 128 -n sf-jobs --keep 1""")
 
 
 def test_a_job_runs(job: Job) -> None:

@@ -116,6 +116,8 @@ Result<InstanceView> FreshMachine::Create() {
   body["name"] = job_.name;
   body["lease"] = !job_.keep;
   const bool has_own_network = Has(job_.given, "reach");
+  if (!has_own_network && body["network"].empty())
+    body["network"].push_back(InterfaceOfWord(kJobsNetwork));
   TRY(has_own_network ? UploadLocalImages(client_, body) : AddDefaults(client_, job_.given, body));
 
   Waiter waiter(job_.wait.value_or(Waiter::kForever), 4s);

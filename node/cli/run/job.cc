@@ -185,7 +185,12 @@ std::vector<Parameter> JobParameters() {
        {},
        Type::kSwitch}};
   std::ranges::copy_if(InstanceParameters(), std::back_inserter(parameters), &Parameter::IsFlag);
-  for (Parameter& parameter : parameters) parameter.field = {};
+  for (Parameter& parameter : parameters) {
+    parameter.field = {};
+    if (parameter.Key() == "network")
+      parameter.help =
+          "NETWORK or NETWORK@ADDRESS (default: sf-jobs, where it reaches no other guest)";
+  }
   return parameters;
 }
 

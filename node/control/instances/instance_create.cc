@@ -51,6 +51,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
     request.warnings.resize(earlier_warnings);  // A transaction may be repeated.
     Instance wanted = parsed;
     TRY(LookUp(within, request.caller, wanted));
+    TRY(CheckJobsNetworkIsIsolated(within, wanted.spec));
     TRY(WarnOfChildsImages(within, request, wanted.spec));
     WarnOfSources(within, wanted.spec.interfaces, request.warnings);
     NewInstance create{wanted, FromImages(), NewGuest()};

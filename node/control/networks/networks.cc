@@ -82,12 +82,13 @@ Result<void> CheckNodesCarryIpv6(const Context& context) {
   return {};
 }
 
-Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
+Result<Network> MakeNetwork(Context& context, Network wanted,
+                            store::NetworkOrigin origin = store::NetworkOrigin::kRequest) {
   if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
   wanted.uuid = NetworkId(MakeUuid());
   const auto records = std::exchange(wanted.dns_records, {});
   const auto make = [&](Context& within) -> Result<Network> {
-    Network made = TRY(within.store.networks.Create(wanted, takes_the_place));
+    Network made = TRY(within.store.networks.Create(wanted, origin));
     TRY(ChangeDnsRecords(within, made, records));
     WakeAll(within);  // Every node has a part of its mesh.
     return records.empty() ? made : within.store.networks.Find(made.uuid);
@@ -175,6 +176,24 @@ void WarnIfSiteLacksIpv6(const Context& context, const Request& request, const N
         "no node has IPv6, so guests of {} reach the outside only by IPv4", network.name));
 }
 
+bool NamesNetwork(const InstanceSpec& spec, const char* name) {
+  return std::ranges::count(spec.interfaces, name, &InterfaceSpec::network_name) > 0;
+}
+
+/// `name` is kDefaultNetwork or kJobsNetwork.
+Result<void> MakeAutomaticNetwork(Context& context, const Caller& caller,
+                                  const NamespaceId& name_space, const std::string& name) {
+  const bool is_for_jobs = name == kJobsNetwork;
+  Network wanted = TRY(ParseNetworkRequest(ToApi(DefaultNetworkIn(name_space.value)), caller));
+  wanted.name = name;
+  wanted.isolated = is_for_jobs;
+  const auto made = MakeNetwork(
+      context, wanted, is_for_jobs ? store::NetworkOrigin::kJobs : store::NetworkOrigin::kRequest);
+  // Another call may have made it at the same time.
+  if (made || made.error().reason == Reason::kNameInUse) return {};
+  return InField("network", tl::unexpected(made.error()));
+}
+
 }  // namespace
 
 Result<Network> ChooseNetwork(std::vector<Network> found, const std::string& ref,
@@ -231,22 +250,30 @@ Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec) {
   return {};
 }
 
+Result<void> CheckJobsNetworkIsIsolated(Context& context, const InstanceSpec& spec) {
+  if (!NamesNetwork(spec, kJobsNetwork)) return {};
+  if (TRY(FindNetwork(context, spec.name_space, kJobsNetwork)).isolated) return {};
+  return InField("network",
+                 Fail(Code::kConflict,
+                      "network {0} is not isolated, so jobs could reach its other guests: delete "
+                      "it with sf network delete {0}, or choose a network with -n",
+                      kJobsNetwork));
+}
+
 Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const InstanceSpec& spec,
                                 const std::function<Result<void>(Context&)>& body) {
-  const bool names_it =
-      std::ranges::count(spec.interfaces, kDefaultNetwork, &InterfaceSpec::network_name) > 0;
-  if (!names_it || !caller.Owns(spec.name_space)) return body(context);
-  const auto found =
-      TRY(context.store.networks.List({.name_space = spec.name_space, .name = kDefaultNetwork}));
-  if (std::ranges::count(found, NetworkState::kCreated, &Network::state) > 0) return body(context);
-
-  const Network wanted =
-      TRY(ParseNetworkRequest(ToApi(DefaultNetworkIn(spec.name_space.value)), caller));
+  std::vector<std::string> missing;
+  for (const char* const name : {kDefaultNetwork, kJobsNetwork}) {
+    if (!NamesNetwork(spec, name) || !caller.Owns(spec.name_space)) continue;
+    const auto found =
+        TRY(context.store.networks.List({.name_space = spec.name_space, .name = name}));
+    if (std::ranges::count(found, NetworkState::kCreated, &Network::state) == 0)
+      missing.emplace_back(name);
+  }
+  if (missing.empty()) return body(context);
   return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
-    const auto made = MakeNetwork(within, wanted);
-    // Another call may have made it at the same time.
-    if (!made && made.error().reason != Reason::kNameInUse)
-      return InField("network", tl::unexpected(made.error()));
+    for (const std::string& name : missing)
+      TRY(MakeAutomaticNetwork(within, caller, spec.name_space, name));
     return body(within);
   });
 }
@@ -288,7 +315,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
     if (change.verdict == ChangeVerdict::kInPlace)
       return ChangeNetworkInPlace(within, network, wanted);
     TRY(within.store.networks.Delete(network.uuid, /*wait=*/true));
-    const Network made = TRY(MakeNetwork(within, wanted, /*takes_the_place=*/true));
+    const Network made = TRY(MakeNetwork(within, wanted, store::NetworkOrigin::kReplacement));
     if (!within.store.database.rehearses()) change.uuid = made.uuid.value;
     return {};
   }));

@@ -28,8 +28,11 @@ Result<void> FindNetworks(Context& context, InstanceSpec& spec);
 /// Returns kConflict if one of the networks in `spec` is being deleted.
 Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec);
 
-/// Runs `body`. If `spec` names the network kDefaultNetwork and there is none, it is made in the
-/// same transaction, so that a refused request leaves nothing behind.
+/// Returns kConflict if `spec` names the network kJobsNetwork, and that is not isolated.
+Result<void> CheckJobsNetworkIsIsolated(Context& context, const InstanceSpec& spec);
+
+/// Runs `body`. If `spec` names kDefaultNetwork or kJobsNetwork and there is none, it is made in
+/// the same transaction, so that a refused request leaves nothing behind.
 Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const InstanceSpec& spec,
                                 const std::function<Result<void>(Context&)>& body);
 

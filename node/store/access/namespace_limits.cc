@@ -21,7 +21,7 @@ constexpr std::string_view kInstances =
 std::string UsersOf(std::string_view resource) {
   if (resource == "networks") {
     return "SELECT name, '' FROM networks WHERE namespace = ? AND state <> 'deleted'"
-           " ORDER BY created_at LIMIT 4";
+           " AND NOT for_jobs ORDER BY created_at LIMIT 4";
   }
   if (resource == "addresses") {
     return "SELECT i.name, f.floating FROM interfaces f JOIN instances i ON i.uuid = "
@@ -72,7 +72,8 @@ Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
       " AND f.live = 1 AND f.floating <> ''),"
       " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
       " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
-      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'),"
+      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted' AND NOT "
+      "for_jobs),"
       " COALESCE(SUM(JSON_LENGTH(i.devices)), 0),"
       " (SELECT COUNT(*) FROM {1}i.state = 'error' AND NOT {2}) FROM {1}{2}",
       RoomTaken("0"), kInstances, kTakesRoom);

@@ -135,6 +135,12 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
     AddMissing(last.networks, changes.present.networks, objects.networks);
     AddMissing(last.keys, changes.present.namespaces, objects.namespaces);
   }
+  // The reach of a network for jobs may be derived from the cluster's list.
+  if (changes.cluster.default_reach != last.cluster.default_reach) {
+    for (const auto& [id, network] : last.networks) {
+      if (network->name == kJobsNetwork) objects.networks.insert(id.value);
+    }
+  }
   Picture picture = last;
   TRY(RenewInstances(objects.instances, picture));
   TRY(RenewNetworks(objects.networks, picture));

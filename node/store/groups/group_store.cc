@@ -136,8 +136,8 @@ Result<Group> GroupStore::Create(const Group& wanted) {
     TRY(CheckNames(session, wanted));
     const auto inserted = session.Execute(
         "INSERT INTO instance_groups (uuid, name, namespace, keep, ready, surge, wanted, previous,"
-        " problem, metadata, ready_by, created_at) VALUES (?, ?, ?, ?, ?, ?, ?, '', '', ?, ?,"
-        " UNIX_TIMESTAMP(NOW(6)))",
+        " problem, metadata, ready_by, predates_job_isolation, created_at)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?, '', '', ?, ?, FALSE, UNIX_TIMESTAMP(NOW(6)))",
         wanted.uuid, wanted.name, wanted.name_space, wanted.keep, wanted.ready,
         wanted.surge ? 1 : 0, GroupText(wanted.wanted), GroupText(wanted.metadata),
         wanted.ready_by);

@@ -39,6 +39,20 @@ Result<void> InsertNetwork(Session& session, const Network& network) {
   return {};
 }
 
+/// Returns the derived reach. The column gets a copy of it, which the gateways of 0.6.0 enforce.
+Result<Reach> MarkAsForJobs(Session& session, const NetworkId& id) {
+  const Row derived =
+      TRY(session.Query(fmt::format("SELECT {} FROM networks n WHERE n.uuid = ?", kDerivedReach),
+                        id))
+          .at(0);
+  TRY(session.Execute(
+      "UPDATE networks SET for_jobs = TRUE, reach = ?, initial_reach = ? WHERE uuid = ?",
+      derived.Text(0), derived.Text(0), id));
+  Reach reach;
+  TRY(ReadColumn(derived, 0, reach));
+  return reach;
+}
+
 /// Stores the IPv6 netblock that follows from the network's VNI.
 Result<Ipv6Netblock> AssignNetblock6(Session& session, const Network& network) {
   const auto cluster = TRY(session.Query("SELECT value FROM cluster WHERE name = 'id'"));
@@ -104,7 +118,8 @@ Result<void> CheckFloatingChange(Session& session, const Netblock& old, const Ne
   return {};
 }
 
-/// The first /24 from 10.160.0.0 on that guests would not need for something else.
+/// The first /24 from 10.160.0.0 on that guests would not need for something else. The network
+/// for jobs takes the last one, so that the addresses of others do not depend on whether it exists.
 Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
   constexpr int kMost = 32 * 256;
   TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", wanted.name_space));
@@ -118,7 +133,8 @@ Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
                      Fail(Code::kConflict, "network {} already exists", wanted.name));
     if (const auto block = Netblock::Parse(row.Text(0))) used.push_back(*block);
   }
-  const auto nth = [](int n) {
+  const auto nth = [&wanted](int n) {
+    if (wanted.name == kJobsNetwork) n = kMost - 1 - n;
     return *Netblock::Parse(fmt::format("10.{}.{}.0/24", 160 + n / 256, n % 256));
   };
   for (int n = 0; n < kMost; ++n) {
@@ -221,13 +237,16 @@ Result<void> NetworkStore::EnsureFloating(const Netblock& netblock,
   });
 }
 
-Result<Network> NetworkStore::Create(const Network& wanted, bool takes_the_place) {
+Result<Network> NetworkStore::Create(const Network& wanted, NetworkOrigin origin) {
   return database_.Transaction<Network>([&](Session& session) -> Result<Network> {
     Network made = wanted;
     if (made.netblock == Netblock()) made.netblock = TRY(PickNetblock(session, made));
     const Limits limits = TRY(LockNamespace(session, made.name_space));
     TRY(CheckNotFloating(session, made.netblock));
-    TRY(CheckLimits(session, made.name_space, limits, {{"networks", takes_the_place ? 0 : 1}}));
+    if (origin != NetworkOrigin::kJobs) {
+      TRY(CheckLimits(session, made.name_space, limits,
+                      {{"networks", origin == NetworkOrigin::kReplacement ? 0 : 1}}));
+    }
     if (made.provide_nat) {
       made.floating_gateway = TRY(TakeFloatingAddress(session, made.uuid.value));
     }
@@ -238,6 +257,7 @@ Result<Network> NetworkStore::Create(const Network& wanted, bool takes_the_place
       if (inserted || inserted.error().code != Code::kConflict) break;
     }
     TRY(std::move(inserted));
+    if (origin == NetworkOrigin::kJobs) made.reach = TRY(MarkAsForJobs(session, made.uuid));
     if (made.lan) {
       TRY(WriteLan(session, made.uuid, *made.lan));
       TRY(CheckReachHolds(session, made.name_space));
@@ -335,7 +355,8 @@ Result<void> NetworkStore::SetReach(const NetworkId& id, const Reach& reach) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockNetwork(session, id));
     TRY(session.Execute(
-        "UPDATE networks SET reach = ?, provide_dns = provide_dns OR ? WHERE uuid = ?",
+        "UPDATE networks SET reach = ?, initial_reach = NULL, provide_dns = provide_dns OR ?"
+        " WHERE uuid = ?",
         fmt::format("{}", fmt::join(reach, " ")), !reach.empty(), id));
     return NoteChange(session, events_, id, "reach set: " + ReachView(reach).dump());
   });
@@ -348,6 +369,13 @@ Result<void> CheckIsKept(const LockedNetwork& network) {
 }
 
 Result<void> FinishDelete(Session& session, EventStore& events, const LockedNetwork& network) {
+  if (network.name == kJobsNetwork) {
+    // This notes its last use. With the same changed_at, the nodes need not read it again.
+    TRY(session.Execute(
+        "UPDATE networks SET updated_at = UNIX_TIMESTAMP(NOW(6)), changed_at = changed_at"
+        " WHERE uuid = ?",
+        network.uuid));
+  }
   if (network.state != NetworkState::kDeleteWait) return {};
   if (TRY(HasInterfaces(session, network.uuid))) return {};
   return MarkDeleted(session, events, network.uuid);
@@ -441,6 +469,27 @@ Result<void> NetworkStore::DeleteDnsRecord(const NetworkId& id, const std::strin
     if (deleted == 0) return {};
     return NoteChange(session, events_, id, fmt::format("DNS record {} deleted", name));
   });
+}
+
+Result<void> NetworkStore::DeleteIdleJobsNetworks(double idle_s) {
+  const std::string idle =
+      "SELECT n.uuid FROM networks n WHERE n.name = ? AND n.state = 'created'"
+      " AND n.reach = n.initial_reach AND n.metadata = '{}'"
+      " AND n.updated_at < UNIX_TIMESTAMP(NOW(6)) - ?"
+      " AND NOT EXISTS (SELECT 1 FROM dns_records d WHERE d.network_uuid = n.uuid)"
+      " AND NOT EXISTS (SELECT 1 FROM instance_groups g WHERE g.namespace = n.namespace"
+      " AND (LOCATE(n.name, g.wanted) OR LOCATE(n.uuid, g.wanted)))";
+  for (const Row& row : TRY(database_.Query(idle, kJobsNetwork, idle_s))) {
+    const NetworkId id(row.Text(0));
+    TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
+      // A job may have begun or ended since the first query.
+      const auto locked =
+          TRY(session.Query(idle + " AND n.uuid = ? FOR UPDATE", kJobsNetwork, idle_s, id));
+      if (locked.empty() || TRY(HasInterfaces(session, id))) return {};
+      return MarkDeleted(session, events_, id);
+    }));
+  }
+  return {};
 }
 
 Result<std::int64_t> NetworkStore::Reap(double age_s, int limit) {

@@ -26,6 +26,12 @@ struct NetworkFilter {
   ScopeOf<NetworkId> among = ScopeOf<NetworkId>::All();
 };
 
+enum class NetworkOrigin : std::uint8_t {
+  kRequest,
+  kReplacement,  ///< It counts as one for the quota with the one that waits for its deletion.
+  kJobs,         ///< kJobsNetwork: it counts against no quota, and its reach is derived.
+};
+
 /// The networks in MySQL. A UNIQUE key ensures that no two share a VNI.
 ///
 /// Thread: HTTP or worker (blocks).
@@ -47,9 +53,7 @@ class NetworkStore {
   /// Assigns a unique VNI and, for NAT, a floating address. kNotFound if the namespace is gone,
   /// kNoCapacity if all floating addresses are taken. Without a netblock, it picks one, and the
   /// name must be new (kConflict).
-  /// If it `takes_the_place` of one that waits for its deletion, the two count as one for the
-  /// quota.
-  Result<Network> Create(const Network& wanted, bool takes_the_place = false);
+  Result<Network> Create(const Network& wanted, NetworkOrigin origin = NetworkOrigin::kRequest);
 
   Result<std::vector<Network>> List(const NetworkFilter& filter) const;  ///< by creation
   Result<Network> Find(const NetworkId& id) const;                       ///< kNotFound
@@ -69,7 +73,7 @@ class NetworkStore {
   /// or lacks that of an interface.
   Result<void> SetLan(const NetworkId& id, const Lan& lan);
 
-  /// A list also switches its DNS on.
+  /// A list also switches its DNS on. A derived reach is fixed from then on.
   Result<void> SetReach(const NetworkId& id, const Reach& reach);
 
   /// Routes a floating address to the network, without NAT, and returns it. kInvalid if the network
@@ -84,6 +88,10 @@ class NetworkStore {
   Result<void> SetDnsRecord(const NetworkId& id, const DnsRecord& record);
   /// Idempotent. kNotReady as above.
   Result<void> DeleteDnsRecord(const NetworkId& id, const std::string& name);
+
+  /// Deletes the networks for jobs that have had no interface for `idle_s` seconds. One stays if a
+  /// group names it, or if its owner has given it a reach, DNS records or metadata.
+  Result<void> DeleteIdleJobsNetworks(double idle_s);
 
   /// Removes up to `limit` networks that were deleted more than `age_s` seconds ago, and their
   /// events.

@@ -135,7 +135,8 @@ class WithStandIns(RunTest):
 
     def create_group(self, image):
         self.script(STAND_IN_RUNNERS)
-        done = self.run_sf("group", "create", "ci", image, "--memory", "128", "-u", str(self.here / "script"))
+        done = self.run_sf("group", "create", "ci", image, "--memory", "128", "-n", "sf-jobs",
+                           "-u", str(self.here / "script"))
         self.assertEqual(0, done.returncode, done.stderr)
         self.addCleanup(self.sf, "group", "delete", "ci")
 
@@ -225,7 +226,8 @@ class WithStandIns(RunTest):
 
     @slow
     def test_a_wait_is_logged_and_an_image_without_the_tools_is_named(self):
-        self.assertEqual(0, self.run_sf("group", "create", "ci", self.empty, "--memory", "128").returncode)
+        self.assertEqual(0, self.run_sf("group", "create", "ci", self.empty, "--memory", "128",
+                                        "-n", "sf-jobs").returncode)
         self.addCleanup(self.sf, "group", "delete", "ci")
         prepare = self.launch(SCRIPTS / "gitlab", "prepare", "ci")
         self.assertIn("waiting for a member", prepare.stdout.readline())

@@ -54,7 +54,7 @@ class Run(RunTest):
                                       "sh", "-c", script, "sh", *words, stdin=b"in\0put"))
         self.assertEqual(content(source), content(self.here / "build/report"))
         self.wait_gone("job")
-        self.assertEqual(["default"], [one["name"] for one in self.client.call("GET", "/networks")])
+        self.assertEqual(["sf-jobs"], [one["name"] for one in self.client.call("GET", "/networks")])
 
         self.wait_gone("killed", 120)
         check_time(time.monotonic() - killed_at, 120, "the instance of a killed job is deleted")
@@ -97,6 +97,20 @@ class Run(RunTest):
         self.sf("network", "reach", "ci", "all")
         self.assertIsNone(self.client.call("DELETE", "/networks/ci")["reach"])
 
+    def test_a_job_reaches_a_neighbour_only_in_a_network_of_its_choice(self):
+        def neighbour(name, network):
+            self.run_sf("instance", "create", name, self.tiny, "--memory", "128", "-n", network).check_returncode()
+            self.addCleanup(self.sf, "instance", "delete", name)
+            return self.client.show(name)["interfaces"][0]["ipv4"]
+
+        team, spare = neighbour("team", "default"), neighbour("spare", "sf-jobs")
+        for name in ("team", "spare"):
+            self.client.wait_console(name, "built-in shell", BOOT)
+        script = f"""for to in {team} {spare} $(ip route | awk '/default/ {{print $3}}'); do
+            ping -c 2 -W 3 $to >/dev/null && echo yes || echo no; done"""
+        self.assertEqual((0, b"no\nno\nyes\n"), self.on_tiny("--", "sh", "-c", script)[:2])
+        self.assertEqual((0, b"yes\nno\nyes\n"), self.on_tiny("-n", "default", "--", "sh", "-c", script)[:2])
+
     def test_a_wrong_host_key_is_refused(self):
         status, output, errors = self.on_tiny(*self.script(OWN_SERVER), "--", "echo", "ran")
         self.assertEqual((FAILED, b""), (status, output))
@@ -126,7 +140,7 @@ class FromGroup(RunTest):
         self.addCleanup(self.sf, "group", "delete", "ci")
 
     def test_a_shell_on_a_terminal_with_the_key_of_the_group(self):
-        self.group(self.tiny, "--memory", "128", "-s", "")
+        self.group(self.tiny, "--memory", "128", "-n", "sf-jobs", "-s", "")
         (self.here / "stranger").mkdir()
         before = self.client.call("GET", "/groups/ci")["members"]
         status, _, errors = self.job("--from", "ci", HOME=str(self.here / "stranger"))
@@ -137,15 +151,16 @@ class FromGroup(RunTest):
         self.assertEqual(7, status, shown[-2000:])
 
     def test_the_agent_adds_a_key_and_the_recipe_runs(self):
-        network, _, job = manual.commands("CI jobs")
-        self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", *network[1:]).split()[0][5:])
+        create, job = manual.commands("CI jobs")
+        self.group("1", "128", "-d", self.tiny, "-n", create[create.index("--network") + 1])
         (self.here / "ci.sh").write_text("mkdir -p build; echo passed >build/report")
         self.assertEqual((0, b""), self.job(*job[2:])[:2])
         self.assertEqual("passed\n", (self.here / "build/report").read_text())
 
     @slow
     def test_twelve_jobs_at_once_have_a_machine_each(self):
-        self.group(self.tiny, "--memory", "128", "--keep", "3", "--ready", "tcp/22", "--async", "block")
+        self.group(self.tiny, "--memory", "128", "-n", "sf-jobs", "--keep", "3", "--ready", "tcp/22",
+                   "--async", "block")
         with ThreadPoolExecutor(12) as pool:
             jobs = list(pool.map(lambda _: self.job("--from", "ci", "--", "grep", "uuid", "/www/index.html"),
                                  range(12)))

@@ -104,7 +104,7 @@ class LikeCirros(ShellTest):
         ask.write_text(f"#!/bin/sh\necho asked >>{self.here}/questions; echo secret words\n")
         ask.chmod(0o755)
         self.addCleanup(self.sf, "group", "delete", "old")
-        status, said = self.shell(f"""sf group create old {self.tiny} --memory 128 -s '' >/dev/null
+        status, said = self.shell(f"""sf group create old {self.tiny} --memory 128 -n sf-jobs -s '' >/dev/null
             sf run --from old true""", HOME=str(self.here))
         self.assertEqual(FAILED, status)
         self.assertIn("It requires a passphrase, but no terminal or ssh-agent is available", said)

@@ -88,7 +88,8 @@ class Waiting(RunTest):
 
     def test_a_pool_whose_jobs_hold_the_quota_has_no_problem(self):
         self.limit(instances=1)
-        self.assertEqual(0, self.run_sf("group", "create", "ci", self.empty, "--memory", "128").returncode)
+        self.assertEqual(0, self.run_sf("group", "create", "ci", self.empty, "--memory", "128",
+                                        "-n", "sf-jobs").returncode)
         self.addCleanup(wait_for, lambda: not self.named("ci-1"), 30, "the member is deleted")
         self.addCleanup(self.sf, "group", "delete", "ci")
         first = self.start("--from", "ci", "--name", "first")

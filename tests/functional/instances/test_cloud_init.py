@@ -32,11 +32,10 @@ class Debian13(DebianTest):
                                               "provide_nat": False, "provide_dns": True})
         cls.client.call("POST", "/networks/shut/dns", {"name": "peer", "value": "10.3.0.77"})
         (cls.folder / "config").write_text(CONFIG % cls.login_shell)
-        network, create, job = (shlex.join(words) for words in manual.commands("CI jobs"))
+        create, job = (shlex.join(words) for words in manual.commands("CI jobs"))
         # The owner's key has none of the names that ssh tries by itself.
         cls.shell(f"""mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -C me@functional -f .ssh/work
-            {network}
-            {create.replace('debian:13', cls.debian).replace('ci --keep 3', 'shut --keep 1')} \\
+            {create.replace('debian:13', cls.debian).replace('sf-jobs --keep 3', 'shut --keep 1')} \\
                 --memory 512 -u ../config --async continue""")
         member = wait_for(lambda: cls.client.call("GET", "/instances"), 60, "the member exists")[0]["uuid"]
         cls.wait_login(member, boot="configuring", from_agent=True)

@@ -21,7 +21,7 @@ class Docker(DebianTest):
         self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach",
                         {"reach": ["internet", self.bed.settings["BED_INFRA"]]})
         self.addCleanup(self.shell, "sf group delete ci")
-        self.shell(f"sf group create ci {self.debian} --async continue")
+        self.shell(f"sf group create ci {self.debian} -n sf-jobs --async continue")
         member, = wait_for(lambda: self.client.call("GET", "/instances"), 60, "the member exists")
         self.wait_login(member["uuid"], boot="complete")
         # Without room in the quota, the group boots no second machine.

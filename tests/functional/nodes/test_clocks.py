@@ -152,6 +152,7 @@ class OneNode(Clocks):
         wait_for(lambda: client.call("GET", "/groups/pool")["complete"], 60, "the group is complete")
         member = client.show("pool-1")["uuid"]
         deleted = client.delete(self.create("deleted", node))["uuid"]
+        client.delete(self.create("job", node, network=[{"network_uuid": "sf-jobs"}]))
         upload = client.begin_upload(b"the first half")
         (event,), = self.sql("SELECT MIN(id) FROM events")
         schedule = {"node": node.name, "directory": "/srv/saved", "keep_days": 7, "enabled_at": 1, "saved_at": 0}
@@ -168,6 +169,7 @@ class OneNode(Clocks):
                 "member": lambda: self.exists(member),
                 "undo": lambda: node.set_aside().get(old),
                 "row of a deleted instance": lambda: self.sql(f"SELECT 1 FROM instances WHERE uuid = '{deleted}'"),
+                "network for jobs": lambda: self.sql("SELECT 1 FROM networks WHERE for_jobs AND state = 'created'"),
                 "upload": lambda: (node.storage / "blobs/uploads" / upload).exists(),
                 "event": lambda: self.sql(f"SELECT 1 FROM events WHERE id = {event}"),
                 "backup": backup.exists,

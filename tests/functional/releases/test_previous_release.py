@@ -17,9 +17,7 @@ BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "network": [{"network_u
 RESTRICTED = {"port": 22, "from": [OFFICE]}
 
 
-@slow
-class PreviousRelease(SfCommands, ThreeNodes):
-    prefix, port = "previous", 18400
+class OldCluster(SfCommands, ThreeNodes):
     hosts = ("h1", "h2")
     options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": "16"}
     programs = ROOT / "build" / PREVIOUS / "unpacked/usr/bin"
@@ -45,6 +43,11 @@ class PreviousRelease(SfCommands, ThreeNodes):
     def old_sf(self, *words: str, stdin: str = "") -> str:
         return subprocess.check_output([self.programs / "sf", *words], env=self.environment(), input=stdin, text=True,
                                        timeout=300)
+
+
+@slow
+class PreviousRelease(OldCluster):
+    prefix, port = "previous", 18400
 
     def sources(self, node: Node) -> dict[int, list[str]]:
         client = node.client()
@@ -105,3 +108,39 @@ class PreviousRelease(SfCommands, ThreeNodes):
         for node in self.nodes:
             node.start()
         self.assertEqual("created", self.client.show("box")["state"])
+
+
+@slow
+class WhatIsKept(OldCluster):
+    prefix, port = "kept", 18450
+
+    def add_versions(self, name: str) -> list[str]:
+        def add(mark: str) -> str:
+            upload = self.client.begin_upload(disk_images.raw(f"{name} {mark}".encode()))
+            return self.client.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": upload})["blob_uuid"]
+        return [add("first"), add("second")]
+
+    def test_pools_shared_versions_and_plain_http_stay(self) -> None:
+        self.node, other = self.nodes
+        self.client = self.node.client()
+        member = {**BLANK, "network": [{"network_uuid": "default"}]}
+        self.client.call("POST", "/groups", {"name": "pool", "keep": 1, "instance": member})
+        self.client.call("POST", "/auth/namespaces", {"namespace": "team", "key_name": "k", "key": "secret"})
+        shared, private = self.add_versions("shared"), self.add_versions("private")
+        self.client.call("POST", "/artifacts/shared/share")
+
+        # A job need not wait for the other node. Sharing must, because that node would show all versions.
+        self.restart_as(self.node, TODAY)
+        self.client.insist("POST", "/instances", {**BLANK, "name": "job", "network": [{"network_uuid": "sf-jobs"}]})
+        seen = wait_for(lambda: other.client().request("GET", "/networks/sf-jobs").json.get("reachable"), 20,
+                        "the old node knows the network")
+        self.assertEqual(["internet"], seen)
+        self.assertIn(other.name, self.client.refused(409, "POST", "/artifacts/private/share"))
+
+        self.restart_as(other, TODAY)
+        self.client.call("POST", "/artifacts/private/share")
+        team = self.node.client("team", "secret")
+        self.assertEqual([200, 200, 404, 200],
+                         [team.request("GET", f"/blobs/{one}").status for one in shared + private])
+        wait_for(lambda: self.client.call("GET", "/groups/pool")["complete"], 60, "the group is complete")
+        self.client.call("POST", "/groups/pool/take", {"name": "taken", "lease": True})
