@@ -43,7 +43,8 @@ class JobsNetwork(SfCommands, ThreeNodes):
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda number: self.run_job(team, f"job-{number}"), range(8)))
         self.assertEqual([("sf-jobs", True)], [(one["name"], one["isolated"]) for one in team.call("GET", "/networks")])
-        self.assertEqual("10.160.0.0/24", team.call("POST", "/networks", {"name": "own", "netblock": "auto"})["netblock"])
+        own = team.call("POST", "/networks", {"name": "own", "netblock": "auto"})
+        self.assertEqual("10.160.0.0/24", own["netblock"])
         team.call("DELETE", JOBS)
         self.run_job(team)
 
