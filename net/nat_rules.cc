@@ -71,11 +71,39 @@ WaysIn Ipv6Ports(const WantedNetwork& network) {
 json ResumablePorts(const WaysIn& ports) {
   json resumable = json::array();
   for (const PublishedPort& port : ports.published) {
-    if (ports.Floats(port.inside)) continue;
+    if (ports.Floats(port.inside) || !Includes(port.protocol, Protocol::kTcp)) continue;
     resumable.push_back(
         {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}});
   }
   return resumable;
+}
+
+/// Returns the other protocol of each port that is published for only one.
+json ClosedProtocols(const WaysIn& ports) {
+  std::set<OpenPort> closed;
+  for (const PublishedPort& port : ports.published) {
+    if (const auto other = Without(Protocol::kBoth, port.protocol))
+      closed.insert({port.port, *other});
+  }
+  json list = json::array();
+  for (const auto& [port, protocol] : closed)
+    list.push_back({{"port", port}, {"protocol", ToString(protocol)}});
+  return list;
+}
+
+/// Returns the ports of guests that are open at their floating addresses, once for each protocol.
+json OpenServices(const WaysIn& ports) {
+  json open = json::array();
+  for (const FloatingAddress& pair : ports.floating) {
+    for (const OpenPort& port : pair.open_ports) {
+      for (const Protocol one : {Protocol::kTcp, Protocol::kUdp}) {
+        if (!Includes(port.protocol, one)) continue;
+        open.push_back(
+            {{"inside", ToString(pair.inside)}, {"protocol", ToString(one)}, {"port", port.port}});
+      }
+    }
+  }
+  return open;
 }
 
 Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
@@ -83,7 +111,10 @@ Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
   json guests = json::array();
   std::map<std::uint16_t, json> leads_to;
   for (const PublishedPort& port : ports.published) {
-    const json guest = {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}};
+    const json guest = {{"inside", ports.Guest(port.inside)},
+                        {"to", port.to},
+                        {"port", port.port},
+                        {"tcp", Includes(port.protocol, Protocol::kTcp)}};
     guests.push_back(guest);
     json& all = leads_to[port.port];
     if (all.is_null()) all = json::array();
@@ -101,12 +132,8 @@ Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
     }
   }
   json guarded = json::array();
-  json open = json::array();
   for (const FloatingAddress& pair : ports.floating) {
     if (!pair.open_ports.empty()) guarded.push_back(ToString(pair.outside));
-    for (const std::uint16_t port : pair.open_ports) {
-      open.push_back({{"inside", ToString(pair.inside)}, {"port", port}});
-    }
   }
   if (guests.empty() && guarded.empty()) return std::string();
   const json outside = ports.PortAddresses();
@@ -128,7 +155,8 @@ Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
                        {"guests", guests},
                        {"guards", !guarded.empty()},
                        {"guarded", guarded},
-                       {"open", open}};
+                       {"open", OpenServices(ports)},
+                       {"closed", ClosedProtocols(ports)}};
   return templates.Render("ports.nft", InFamily(ports.netblock6.has_value(), values));
 }
 
@@ -136,6 +164,10 @@ Result<std::string> RulesOfWaysIn(const WantedNetwork& network, const WaysIn& wa
                                   const WantedEgress& egress, const Templates& templates) {
   const std::string ports = TRY(PortRules(network.uuid, ways, templates));
   return ports + TRY(SourceRules(network, ways, egress, templates));
+}
+
+bool Carries(const PublishedPort& port, bool is_udp) {
+  return Includes(port.protocol, is_udp ? Protocol::kUdp : Protocol::kTcp);
 }
 
 /// Whether guests of this network reach one of its public ports there.
@@ -235,7 +267,7 @@ bool IsOutdatedIpv6(const WantedNetwork& network, const Ipv6Flow& flow) {
     return flow.to.address == netblock.AddressOf(network.gateway) &&
            std::ranges::any_of(network.published, is_called);
   return std::ranges::none_of(network.published, [&](const PublishedPort& port) {
-    return is_called(port) && flow.led_to.port == port.to &&
+    return is_called(port) && Carries(port, flow.is_udp) && flow.led_to.port == port.to &&
            flow.led_to.address == netblock.AddressOf(port.inside);
   });
 }
@@ -249,7 +281,8 @@ bool IsOutdated(const WantedNetwork& network, const Flow& flow) {
   if (outside == network.floating_gateway || outside == network.publish_address ||
       (flow.inward && IsPublic(network, flow.to))) {
     const auto leads = [&](const PublishedPort& port) {
-      return port.port == flow.to.port && Endpoint{port.inside, port.to} == flow.led_to;
+      return port.port == flow.to.port && Carries(port, flow.is_udp) &&
+             Endpoint{port.inside, port.to} == flow.led_to;
     };
     return flow.inward && std::ranges::none_of(network.published, leads);
   }

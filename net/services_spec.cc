@@ -157,6 +157,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("to", port.to, kRequired);
   field("leaving", port.leaving);
   field("public", port.is_public);
+  field("protocol", port.protocol);
 }
 
 void ListFields(WantedNetwork& network, auto field) {

@@ -15,6 +15,7 @@
 #include "node/base/gateway_mac.h"
 #include "node/base/id.h"
 #include "node/base/netblock.h"
+#include "node/base/open_port.h"
 #include "node/base/result.h"
 #include "templates/render.h"
 
@@ -49,8 +50,8 @@ struct SourceList {
 struct FloatingAddress {
   IpAddress outside;
   IpAddress inside;
-  std::vector<std::uint16_t> open_ports = {};  ///< that are let in; empty: all
-  std::optional<SourceList> from = {};         ///< none: all
+  AdmittedPorts open_ports = {};        ///< that are let in; empty: all
+  std::optional<SourceList> from = {};  ///< none: all
   auto operator<=>(const FloatingAddress&) const = default;
 };
 
@@ -63,6 +64,7 @@ struct PublishedPort {
   bool leaving = false;                 ///< gets no new connections
   bool is_public = false;               ///< The nodes answer it at their own addresses, too.
   std::optional<SourceList> from = {};  ///< none: all
+  Protocol protocol = Protocol::kBoth;
   auto operator<=>(const PublishedPort&) const = default;
 };
 

@@ -2,6 +2,7 @@
 #include "net/source_rules.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -81,9 +82,11 @@ struct Lists {
 struct Limits {
   json addresses = json::array();
   json ports = json::array();
-  json services = json::array();
+  std::map<Protocol, json> services;  ///< for TCP and for UDP
   json open_guests = json::array();
 };
+
+constexpr std::array kEachProtocol = {Protocol::kTcp, Protocol::kUdp};
 
 void AddFloatingAddresses(const WaysIn& ways, Lists& lists, Limits& limits) {
   for (const FloatingAddress& pair : ways.floating) {
@@ -96,15 +99,18 @@ void AddFloatingAddresses(const WaysIn& ways, Lists& lists, Limits& limits) {
       SetList(guest, "blocks", Texts(pair.from->ipv4));
       limits.open_guests.push_back(std::move(guest));
     }
-    for (const std::uint16_t port : std::set(pair.open_ports.begin(), pair.open_ports.end()))
-      limits.services.push_back({{"inside", inside}, {"port", port}, {"list", list}});
+    for (const OpenPort& open : std::set(pair.open_ports.begin(), pair.open_ports.end())) {
+      for (const Protocol one : kEachProtocol) {
+        if (Includes(open.protocol, one))
+          limits.services[one].push_back({{"inside", inside}, {"port", open.port}, {"list", list}});
+      }
+    }
   }
 }
 
-bool IsOpenAtFloatingAddress(const WaysIn& ways, const PublishedPort& port) {
-  return std::ranges::any_of(ways.floating, [&port](const FloatingAddress& pair) {
-    return pair.inside == port.inside &&
-           (pair.open_ports.empty() || std::ranges::count(pair.open_ports, port.to) > 0);
+bool IsOpenAtFloatingAddress(const WaysIn& ways, IpAddress guest, const OpenPort& port) {
+  return std::ranges::any_of(ways.floating, [&](const FloatingAddress& pair) {
+    return pair.inside == guest && LetsIn(pair.open_ports, port);
   });
 }
 
@@ -112,17 +118,20 @@ bool IsOpenAtFloatingAddress(const WaysIn& ways, const PublishedPort& port) {
 // resumes its connections at the first.
 void AddPublishedPorts(const WaysIn& ways, Lists& lists, Limits& limits) {
   std::set<std::uint16_t> ports;
-  std::set<std::pair<IpAddress, std::uint16_t>> services;
+  std::set<std::pair<IpAddress, OpenPort>> services;
   for (const PublishedPort& port : ways.published) {
-    const bool resumes =
-        !IsOpenAtFloatingAddress(ways, port) && services.emplace(port.inside, port.to).second;
-    if (!port.from) continue;
-    const std::size_t list = lists.NumberOf(*port.from);
-    if (ports.insert(port.port).second)
-      limits.ports.push_back({{"port", port.port}, {"list", list}});
-    if (!resumes) continue;
-    limits.services.push_back(
-        {{"inside", ways.Guest(port.inside)}, {"port", port.to}, {"list", list}});
+    if (port.from && ports.insert(port.port).second)
+      limits.ports.push_back({{"port", port.port}, {"list", lists.NumberOf(*port.from)}});
+    for (const Protocol one : kEachProtocol) {
+      const OpenPort service{port.to, one};
+      const bool resumes = Includes(port.protocol, one) &&
+                           !IsOpenAtFloatingAddress(ways, port.inside, service) &&
+                           services.emplace(port.inside, service).second;
+      if (!resumes || !port.from) continue;
+      limits.services[one].push_back({{"inside", ways.Guest(port.inside)},
+                                      {"port", port.to},
+                                      {"list", lists.NumberOf(*port.from)}});
+    }
   }
 }
 
@@ -159,7 +168,9 @@ Result<std::string> SourceRules(const WantedNetwork& network, const WaysIn& ways
   }
   SetList(values, "addresses", limits.addresses);
   SetList(values, "ports", limits.ports);
-  SetList(values, "services", limits.services);
+  values["protocols"] = json::array();
+  for (const auto& [protocol, services] : limits.services)
+    values["protocols"].push_back({{"protocol", ToString(protocol)}, {"services", services}});
   SetList(values, "open_guests", limits.open_guests);
   return templates.Render("sources.nft", InFamily(ways.netblock6.has_value(), values));
 }

@@ -79,7 +79,7 @@ InterfaceView View(const Interface& interface) {
           .order = interface.order,
           .model = interface.model,
           .floating = IfSet(interface.floating),
-          .open_ports = IfSet(interface.open_ports),
+          .open_ports = ShowOpenPorts(interface.open_ports),
           .from = interface.floating_from,
           .published = interface.published,
           .state = FromName<InterfaceState>(interface.state).value_or(InterfaceState::kError),

@@ -9,6 +9,7 @@ sf_library(sf_common
   host_name.cc
   json_text.cc
   netblock.cc
+  open_port.cc
   port_ranges.cc
   option_text.cc
   release.cc

@@ -33,7 +33,7 @@ std::vector<OwnPorts> PortsOfNode(const Config& config) {
 
 void TellChanges(const std::vector<PublishedPort>& published, const PortRanges& before,
                  const PortRanges& now, const std::string& owner) {
-  for (const auto& [port, to, is_public, from] : published) {
+  for (const auto& [port, to, is_public, from, protocol] : published) {
     if (is_public && !now.Contains(port)) {
       fmt::print("Public port {} of {} is disabled until you add it to --publish again.\n", port,
                  owner);

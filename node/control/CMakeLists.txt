@@ -38,6 +38,7 @@ sf_library(sf_control
   networks/network_request.cc
   networks/networks.cc
   networks/port_requests.cc
+  networks/ways_in.cc
   nodes/nodes.cc
   networks/lans.cc
   instances/earlier_guest.cc

@@ -110,8 +110,9 @@ void CompareInterfaces(const std::vector<InterfaceSpec>& is,
   NoteDifference(differences, {"ports", before.ports, after.ports, true});
 
   const auto open = [](const InterfaceSpec& nic) {
-    const auto ports = nic.open_ports.value_or(std::vector<int>());
-    return ports.empty() ? json() : json(std::set(ports.begin(), ports.end()));
+    const auto ports = nic.open_ports.value_or(AdmittedPorts());
+    const std::set sorted(ports.begin(), ports.end());
+    return ShowOpenPorts({sorted.begin(), sorted.end()});
   };
   for (std::size_t i = 0; i < std::min(is.size(), wanted.size()); ++i) {
     if (wanted[i].open_ports)

@@ -19,6 +19,7 @@
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 
@@ -63,7 +64,10 @@ Result<Successor> CheckImagesOf(Context& context, const Request& request) {
 
 /// A real create learns of a bad image only on its node, when other steps may have deleted disks.
 Result<void> TryNewInstance(Context& context, const Request& request) {
-  // This comes first, because a create forgets why the last fetch of its image has failed.
+  // Lab files rely on this check, because the real create accepts a long request without ports.
+  if (const auto wanted = ParseInstanceRequest(request.body, request.caller))
+    TRY(CheckNamesPorts(wanted->spec.interfaces));
+  // This comes early, because a create forgets why the last fetch of its image has failed.
   const auto usable = CheckImagesOf(context, request);
   TRY(CreateInstance(context, request));
   if (usable) return {};

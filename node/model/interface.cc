@@ -24,12 +24,28 @@ std::optional<Sources> SourcesOf(const std::vector<Interface>& interfaces, const
 
 PublishedPort PortSpec::InPlaceOf(const std::vector<PublishedPort>& present) const {
   const auto old = std::ranges::find(present, port, &PublishedPort::port);
-  return {port, to, is_public, from.value_or(old == present.end() ? Sources() : old->from)};
+  return {port, to, is_public, from.value_or(old == present.end() ? Sources() : old->from),
+          protocol};
+}
+
+Result<PublishedPort> PortSpec::AddedTo(const std::vector<PublishedPort>& present) const {
+  PublishedPort added = InPlaceOf(present);
+  const auto old = std::ranges::find(present, port, &PublishedPort::port);
+  if (old == present.end()) return added;
+  const auto unnamed = Without(old->protocol, protocol);
+  if (unnamed && (!Forwards(*old) || added.from != old->from)) {
+    return Fail(Code::kConflict,
+                "port {0}{1} is published with other settings, and TCP and UDP share them; omit "
+                "the protocol to change both, or unpublish {0}{1} first",
+                port, SuffixOf(*unnamed));
+  }
+  added.protocol = Union(protocol, old->protocol);
+  return added;
 }
 
 PortSpec SpecOf(const PublishedPort& port) {
   return {port.port, port.to, port.is_public,
-          port.from.empty() ? std::nullopt : std::optional(port.from)};
+          port.from.empty() ? std::nullopt : std::optional(port.from), port.protocol};
 }
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
@@ -78,6 +94,32 @@ void KeepPortSources(const std::vector<Interface>& old, std::vector<InterfaceSpe
       if (!port.from) port.from = SourcesOf(old, nic.network, port.port);
     }
   }
+}
+
+std::vector<std::size_t> KeepRestrictions(const std::vector<Interface>& old,
+                                          std::vector<InterfaceSpec>& wanted) {
+  KeepPortSources(old, wanted);
+  const auto matches = MatchInterfaces(old, wanted);
+  const auto keeps_its_address = [&](const Interface* nic) {
+    const auto heir = std::ranges::find(matches, nic);
+    return heir != matches.end() &&
+           wanted[static_cast<std::size_t>(heir - matches.begin())].floating;
+  };
+  std::vector<std::size_t> additional;
+  for (std::size_t i = 0; i < matches.size(); ++i) {
+    InterfaceSpec& nic = wanted[i];
+    const bool has_floated = matches[i] != nullptr && !matches[i]->floating.empty();
+    const Interface* const before = !has_floated && i < old.size() ? &old[i] : matches[i];
+    if (!nic.floating) continue;
+    const InterfaceSpec kept = before == nullptr ? InterfaceSpec() : SpecOf(*before);
+    if (!nic.floating_from) nic.floating_from = kept.floating_from;
+    if (!has_floated && (!kept.floating || keeps_its_address(before))) {
+      additional.push_back(i);
+    } else if (!nic.open_ports) {
+      nic.open_ports = kept.open_ports;
+    }
+  }
+  return additional;
 }
 
 std::string CanonicalMac(std::string_view text) {

@@ -21,13 +21,21 @@ struct PortSpec {
   int to = 0;
   bool is_public = false;
   std::optional<Sources> from = {};  ///< unset: as they are, or else all
+  Protocol protocol = Protocol::kBoth;
 
-  /// Whether `other` differs at most in its sources.
+  /// Whether `other` differs at most in its sources and protocol.
   bool Forwards(const PublishedPort& other) const {
     return port == other.port && to == other.to && is_public == other.is_public;
   }
+  /// Whether `other` differs at most in its sources.
+  bool Keeps(const PublishedPort& other) const {
+    return Forwards(other) && protocol == other.protocol;
+  }
   /// Returns the port as it will be, in place of the one of `present` with the same number.
   PublishedPort InPlaceOf(const std::vector<PublishedPort>& present) const;
+  /// Does the same, but a protocol that is open stays open. The protocols of a port share their
+  /// other settings, so this is kConflict if those of an unnamed protocol would change.
+  Result<PublishedPort> AddedTo(const std::vector<PublishedPort>& present) const;
 
   bool operator==(const PortSpec&) const = default;
 };
@@ -44,9 +52,9 @@ struct InterfaceSpec {
   std::string mac;      ///< empty: any
   std::string model = "virtio";
   bool floating = false;
-  std::optional<std::vector<int>> open_ports = {};  ///< unset: as they are, or else all
-  std::vector<PortSpec> published = {};             ///< set after the lookup
-  std::optional<Sources> floating_from = {};        ///< unset: as they are, or else all
+  std::optional<AdmittedPorts> open_ports = {};  ///< unset: as they are, or else all
+  std::vector<PortSpec> published = {};          ///< set after the lookup
+  std::optional<Sources> floating_from = {};     ///< unset: as they are, or else all
 };
 
 /// A NIC of an instance in one network. It is created with its instance or added later, and deleted
@@ -64,7 +72,7 @@ struct Interface {
   nlohmann::json metadata = nlohmann::json::object();
   std::int64_t version = 0;
   std::vector<PublishedPort> published = {};
-  std::vector<int> open_ports = {};            ///< of its floating address; empty: all
+  AdmittedPorts open_ports = {};               ///< of its floating address; empty: all
   std::optional<Ipv6Netblock> netblock6 = {};  ///< of its network
   Sources floating_from = {};
 };
@@ -82,6 +90,13 @@ std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
 /// Gives each of the `wanted` ports that names no sources those that it has in `old`, so that they
 /// survive if it is published anew, even in another network.
 void KeepPortSources(const std::vector<Interface>& old, std::vector<InterfaceSpec>& wanted);
+
+/// Gives each of the `wanted` floating addresses that names no ports or sources those of its
+/// predecessor in `old`, so that they also survive a move to another network. An interface that did
+/// not float before succeeds the one whose position it takes. Does the same for published ports.
+/// Returns the positions of the floating addresses that are additional, and so inherit no ports.
+std::vector<std::size_t> KeepRestrictions(const std::vector<Interface>& old,
+                                          std::vector<InterfaceSpec>& wanted);
 
 /// Converts `text` to the stored form, lower case with colons. Empty if it is not the MAC address
 /// of a single station.

@@ -52,6 +52,8 @@ struct NamedSnapshot {
   /// The last reported progress of a disk between two nodes.
   std::int64_t transfer_bytes = 0;
   std::int64_t transfer_total_bytes = 0;
+  /// The instance is deleted, and `instance` has the ports and floating addresses that it had last.
+  bool has_last_ways_in = false;
 
   std::optional<bool> flushed() const {
     if (parts.empty()) return std::nullopt;

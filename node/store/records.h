@@ -67,6 +67,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("to", port.to);
   field("public", port.is_public);
   field("from", port.from);
+  field("protocol", port.protocol);
 }
 
 void ListFields(Interface& nic, auto field) {

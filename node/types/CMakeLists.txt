@@ -6,6 +6,7 @@ sf_library(sf_types
   instance.cc
   json_fields.cc
   login.cc
+  open_ports.cc
   reach.cc
   sources.cc
   tags.cc)

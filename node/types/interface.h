@@ -12,16 +12,13 @@
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/metadata.h"
+#include "node/types/open_ports.h"
 #include "node/types/sources.h"
 
 namespace sf {
 
 /// An instance has at most this many interfaces.
 inline constexpr std::size_t kMaxInterfaces = 16;
-/// An interface has at most this many published ports, and this many open ports at its floating
-/// address.
-inline constexpr std::size_t kMaxPorts = 32;
-inline constexpr std::int64_t kLastPort = 65535;
 /// A node makes the network of this name when a request first names it.
 inline constexpr const char* kDefaultNetwork = "default";
 /// Likewise. This one is isolated, and sf puts jobs there.
@@ -40,15 +37,16 @@ constexpr auto NamesOf(InterfaceState /*any*/) {
 struct InterfaceCreate {
   static constexpr std::string_view kSchema = "InterfaceCreate";
   static constexpr std::string_view kExample =
-      R"({"network_uuid": "front", "address": "10.0.0.20", "float": true})";
+      R"({"network_uuid": "front", "address": "10.0.0.20", "float": true,
+          "open_ports": [22, 443]})";
 
   std::string network;
   std::optional<std::string> address = {};
   std::optional<std::string> mac = {};
   std::string model = "virtio";
   bool floating = false;
-  std::optional<std::vector<int>> open_ports = {};
-  nlohmann::json from = {};  ///< of its floating address
+  nlohmann::json open_ports = {};  ///< of its floating address
+  nlohmann::json from = {};        ///< likewise
 };
 
 void ListApiFields(InterfaceCreate& nic, auto field) {
@@ -64,16 +62,15 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
         {.about = "virtio, e1000, e1000e, rtl8139, ne2k_pci, pcnet or vmxnet3"});
   field("float", nic.floating, {.about = "Also assign a floating address"});
   field("open_ports", nic.open_ports,
-        {.about = "The ports to open on the floating address. Default: those that are open now, or "
-                  "else all",
-         .least = 1,
-         .most = kLastPort,
-         .most_entries = kMaxPorts});
+        {.about = "The ports to open on the floating address, like 22 or 53/udp; all: every port. "
+                  "Default: those that are open now. A new address needs them, but the requests "
+                  "of the original API open all without them"},
+        OpenPortsShape());
   field("from", nic.from, kSourcesRules, SourcesShape());
 }
 
 /// A published port is a port on the outside of the network's gateway. It leads to a port of the
-/// guest, for TCP and UDP.
+/// guest.
 struct PublishedPort {
   static constexpr std::string_view kSchema = "PublishedPort";
   static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
@@ -82,6 +79,7 @@ struct PublishedPort {
   int to = 0;
   bool is_public = false;
   Sources from = {};
+  Protocol protocol = Protocol::kBoth;
 
   bool operator==(const PublishedPort&) const = default;
 };
@@ -92,6 +90,7 @@ void ListApiFields(PublishedPort& port, auto field) {
   field("public", port.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
   field("from", port.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
+  field("protocol", port.protocol, {.about = "Absent for both", .omitted_if_unset = true});
 }
 
 /// Tells where a node answers public ports.
@@ -116,6 +115,7 @@ struct PortCreate {
   std::optional<int> to = {};
   bool is_public = false;
   nlohmann::json from = {};
+  std::optional<Protocol> protocol = {};
 };
 
 void ListApiFields(PortCreate& port, auto field) {
@@ -126,6 +126,7 @@ void ListApiFields(PortCreate& port, auto field) {
   field("public", port.is_public,
         {.about = "Have each node forward it from its own address", .omitted_if_unset = true});
   field("from", port.from, kSourcesRules, SourcesShape());
+  field("protocol", port.protocol, {.about = "Default: both", .omitted_if_unset = true});
 }
 
 struct InstancePortCreate : PortCreate {
@@ -158,7 +159,7 @@ struct InterfaceView {
   int order = 0;
   std::string model;
   std::optional<std::string> floating;
-  std::optional<std::vector<int>> open_ports;
+  nlohmann::json open_ports;
   Sources from = {};
   std::vector<PublishedPort> published;
   InterfaceState state = InterfaceState::kInitial;
@@ -177,7 +178,8 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("model", nic.model, {});
   field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});
   field("open_ports", nic.open_ports,
-        {.about = "The open ports of the floating address; null: all"});
+        {.about = "The open ports of the floating address, like 22 or 53/udp; null: all"},
+        DescribedAs<std::optional<OpenPortList>>());
   field("from", nic.from,
         {.about = "Only these netblocks may connect to the floating address",
          .omitted_if_unset = true});

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "node/types/field.h"
@@ -18,6 +17,7 @@ struct PublishRequest {
 
   int port = 0;
   std::optional<int> to = {};
+  std::optional<Protocol> protocol = {};
 };
 
 void ListApiFields(PublishRequest& request, auto field) {
@@ -25,6 +25,17 @@ void ListApiFields(PublishRequest& request, auto field) {
         {.about = "Outside", .required = true, .least = 1, .most = kLastPort});
   field("to", request.to,
         {.about = "The port on the instances (default: the same)", .least = 1, .most = kLastPort});
+  field("protocol", request.protocol, {.about = "Default: both", .omitted_if_unset = true});
+}
+
+struct UnpublishRequest {
+  static constexpr std::string_view kExample = R"({"protocol": "udp"})";
+
+  Protocol protocol = Protocol::kBoth;
+};
+
+void ListApiFields(UnpublishRequest& request, auto field) {
+  field("protocol", request.protocol, {.about = "The one to close", .omitted_if_unset = true});
 }
 
 struct InstancePublishRequest : PublishRequest {
@@ -49,6 +60,7 @@ struct PortView {
   bool is_public = false;
   std::optional<std::vector<PublicAddress>> public_addresses = {};
   Sources from = {};
+  Protocol protocol = Protocol::kBoth;
 };
 
 void ListApiFields(PortView& view, auto field) {
@@ -59,6 +71,7 @@ void ListApiFields(PortView& view, auto field) {
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
   field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
   field("from", view.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
+  field("protocol", view.protocol, {.about = "Absent for both", .omitted_if_unset = true});
 }
 
 struct InstancePortView : PortView {
@@ -79,7 +92,7 @@ void ListApiFields(InstancePortView& view, auto field) {
 }
 
 struct FloatRequest {
-  static constexpr std::string_view kExample = R"({"ports": "all"})";
+  static constexpr std::string_view kExample = R"({"ports": [22, 443]})";
 
   nlohmann::json ports = {};
   nlohmann::json from = {};
@@ -87,9 +100,9 @@ struct FloatRequest {
 
 void ListApiFields(FloatRequest& request, auto field) {
   field("ports", request.ports,
-        {.about = "Only these ports accept connections, over TCP and UDP; all: every port. "
-                  "Default: unchanged, or all."},
-        DescribedAs<std::variant<std::vector<int>, std::string>>());
+        {.about = "Only these ports accept connections, like 22 or 53/udp; all: every port. "
+                  "Default: unchanged, or else all"},
+        OpenPortsShape());
   field("from", request.from, kSourcesRules, SourcesShape());
 }
 

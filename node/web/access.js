@@ -45,9 +45,11 @@ export function bootOf(instance, fetched, notices) {
 const hasIgnoredPassword = ({ has_agent: hasAgent, login, agent_state: agent }) =>
   hasAgent && login?.boot === "complete" && !login.from_agent && !agent.startsWith("ready");
 
+const isSsh = (port) => port === 22 || port === "22/tcp";
+
 export function accessTo(instance, tools) {
   if (!["starting", "running", "paused", "off"].includes(instance.status)) return null;
-  const floating = instance.interfaces.find((nic) => nic.floating)?.floating;
+  const floating = instance.interfaces.find((nic) => nic.floating && (nic.open_ports ?? [22]).some(isSsh))?.floating;
   const hasSsh = (instance.ssh_key || instance.agent_state.startsWith("ready")) && instance.interfaces.some((nic) => nic.ipv4);
   const user = instance.login?.user;
   const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid);

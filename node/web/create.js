@@ -4,6 +4,7 @@
 import { call, get, getAll, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, field, h, morph, tick } from "./dom.js";
+import { chosenPorts, floatingFields } from "./floating.js";
 import { imageTiles } from "./image_tiles.js";
 import { leftOf, leftInWords } from "./limits.js";
 import { checkFields, checkRoom, chosenCheck } from "./members.js";
@@ -128,12 +129,15 @@ export function fieldsFor({ more, image, keyHint }, { images, space, networks = 
 function rareFields(networks) {
   const disks = h("div");
   let count = 0;
+  const floats = tick("Add a floating address, which is reached from outside", "float", false);
+  const floating = h("div", { hidden: true }, floatingFields());
+  floats.addEventListener("change", ({ target }) => { floating.hidden = !target.checked; });
   return h("details", { class: "rare" }, h("summary", null, "More options"),
     disks, h("p", null, button("Add a disk", () => disks.append(diskFields(++count)), { class: "quiet" })),
     h("div", { class: "row" },
       field("Network", "network", { tag: "select", options: networkOptions(networks, session.namespace) }),
       field("Address", "address", { autocomplete: "off", placeholder: "any" })),
-    tick("Add a floating address, which is reached from outside", "float", false),
+    floats, floating,
     field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" }, "A script or a cloud-config"),
     tick("Windows guest: use secure boot, a TPM, and devices that need no extra drivers", "windows", false),
     tick("Leave out the agent, which runs commands and sets new passwords", "no_agent", false));
@@ -158,6 +162,7 @@ export function bodyOf(elements, image = elements.image.value) {
   if (value("size")) disk.unshift(diskOf(base, elements.size));
   const nic = { network_uuid: value("network"), float: elements.float.checked, address: value("address") || undefined };
   if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("Select a network to assign an address.");
+  if (nic.float) Object.assign(nic, { open_ports: chosenPorts(elements), from: value("from") || undefined });
   return {
     name: value("name"), cpus: Number(value("cpus")), memory: readSize(elements.memory), image: value("size") ? null : base, disk,
     namespace: elements.namespace?.value,

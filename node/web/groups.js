@@ -37,7 +37,7 @@ export function showGroups(place, tools) {
       ["Members", howMany, (one) => one.keep],
       ["Image", (one) => imageOf(one.instance.disk), (one) => imageOf(one.instance.disk)],
       ["Size", (one) => sizeOf(one.instance), (one) => one.instance.memory],
-      ["Ports", (one) => one.published.map(({ port }) => `:${port}`).join(", ")],
+      ["Ports", (one) => one.published.map(({ port, protocol }) => `:${port}${protocol ? `/${protocol}` : ""}`).join(", ")],
     ],
     actions: (one) => [action("Scale", () => resize(one, tools)), menuItems(one, tools)],
     several: [["Delete", (groups) => remove(groups, tools)]],

@@ -7,7 +7,7 @@ import { menu } from "./controls.js";
 import { badge, copyable, facts, h, link, loading, memory, morph, table, time } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { filesOf, obstacleToFiles } from "./files.js";
-import { addressesOf, imageOf } from "./instances.js";
+import { addressLines, imageOf } from "./instances.js";
 import { interfacesOf, isOnLan } from "./interfaces.js";
 import { fullName } from "./list.js";
 import { metadataOf } from "./metadata.js";
@@ -102,7 +102,7 @@ function details(instance, ports) {
   const published = ports.map((one) => h("span", { class: "line" }, portLink(one.address, one), ` to ${one.to}`));
   return h("section", { class: "card", key: "details" }, h("h2", null, "Details"), facts([
     ["Image", imageOf(instance.disk_spec)],
-    ["Addresses", addressesOf(instance).join(", ") || "none"],
+    ["Addresses", instance.interfaces.some((nic) => nic.ipv4) ? addressLines(instance) : "none"],
     ["Published ports", ports.length > 0 ? published : null],
     ["CPUs", instance.cpus], ["Memory", memory(instance.memory)], ["Disk", instance.disk_total ? `${instance.disk_total} GB` : null],
     ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],

@@ -5,6 +5,7 @@ import { getAll } from "./api.js";
 import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { badge, h, link, memory, plural } from "./dom.js";
+import { floatingAddressOf } from "./floating.js";
 import { firstStep, fullName, makeList, namespaceColumn } from "./list.js";
 import { countdown, elapsed } from "./live_time.js";
 import { actionsForSeveral, menuItems, streamLink } from "./power.js";
@@ -27,7 +28,10 @@ export const imageOf = (disks) => disks[0]?.base?.split(/[?#]/)[0].replace(/^lab
 
 export const sizeOf = ({ cpus, memory: mib }) => h("span", { class: "figure" }, `${plural(cpus, "CPU")}, ${memory(mib)}`);
 
-export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4, nic.ipv6]).filter(Boolean);
+const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4, nic.ipv6]).filter(Boolean);
+
+export const addressLines = ({ interfaces }) => interfaces.map((nic) =>
+  [floatingAddressOf(nic), [nic.ipv4, nic.ipv6].filter(Boolean).map((address) => h("span", { class: "line figure" }, address))]);
 
 const ageOf = ({ created_at: since, created_by: creator }) =>
   since && h("span", { class: "figure" }, elapsed(since, creator && `Created by ${creator}`));
@@ -39,8 +43,7 @@ export function listInstances(place, tools, empty, { isOfOneNamespace = false } 
     ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message),
       one.stop_at && h("span", { class: "line none" }, "stops ", countdown(one.stop_at))], (one) => one.status],
     ...isOfOneNamespace ? [] : namespaceColumn(),
-    ["Addresses", (one) => addressesOf(one).map((address) => h("span", { class: "line figure" }, address)),
-      (one) => addressesOf(one).join(" ")],
+    ["Addresses", addressLines, (one) => addressesOf(one).join(" ")],
     ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec), { isMinor: true }],
     ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`, { isMinor: true }],
     ["Age", ageOf, (one) => one.created_at && Math.round(one.created_at), { isMeasured: true }],

@@ -5,15 +5,14 @@ import { call, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { field, h, link, table } from "./dom.js";
-import { openPorts } from "./ports.js";
+import { askOpenPorts, floatingAddressOf } from "./floating.js";
 
 export const isOnLan = (nic, networks) => networks.some(({ uuid, bridge }) => bridge && uuid === nic.network_uuid);
 
 export function interfacesOf(instance, networks, tools) {
   const { act, changed } = tools;
   const nameOf = (uuid) => networks.find((one) => one.uuid === uuid)?.name ?? uuid;
-  const float = (nic) => act(() => call("POST", path("interfaces", nic.uuid, nic.floating ? "defloat" : "float")),
-    nic.floating ? `Released floating address ${nic.floating}` : "Adding a floating address");
+  const release = (nic) => act(() => call("POST", path("interfaces", nic.uuid, "defloat")), `Released floating address ${nic.floating}`);
   const add = async () => {
     const options = networks.filter((one) => one.namespace === instance.namespace)
       .map(({ uuid, name }) => h("option", { value: uuid }, name));
@@ -27,11 +26,9 @@ export function interfacesOf(instance, networks, tools) {
       ["Network", (nic) => link(nameOf(nic.network_uuid), "networks", nic.network_uuid)],
       ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
-      ["Floating address", (nic) =>
-        [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`),
-          nic.from && h("span", { class: "line" }, `only from ${nic.from.join(", ")}`)]],
+      ["Floating address", (nic) => floatingAddressOf(nic) ?? "none"],
       ["", (nic) => nic.ipv4 && !isOnLan(nic, networks) && h("span", { class: "actions" },
-        action(nic.floating ? "Remove floating address" : "Add floating address", () => float(nic), { class: "quiet" }),
-        nic.floating && action("Open ports", () => openPorts(nic, tools), { class: "quiet" }))],
+        action(nic.floating ? "Open ports" : "Add floating address", () => askOpenPorts(nic, tools), { class: "quiet" }),
+        nic.floating && action("Remove floating address", () => release(nic), { class: "quiet" }))],
     ], instance.interfaces, (nic) => nic.uuid, "No interfaces. The instance has no network access; use its console."));
 }

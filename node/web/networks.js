@@ -7,6 +7,7 @@ import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
 import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
+import { floatingAddressOf } from "./floating.js";
 import { eventsOf } from "./events.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
@@ -146,7 +147,7 @@ function addressesOf(addresses, interfaces, instances) {
     h("section", { class: "card" }, h("h2", null, "Instances"), table("Instances", [
       ["Instance", (nic) => link(called.get(nic.instance_uuid) ?? nic.instance_uuid, "instances", nic.instance_uuid)],
       ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
-      ["Floating address", (nic) => nic.floating ?? "none"],
+      ["Floating address", (nic) => floatingAddressOf(nic) ?? "none"],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
     ], interfaces, (nic) => nic.uuid, "No instances on this network.")),
     h("section", { class: "card" }, h("h2", null, "Other addresses"), table("Other addresses", [

@@ -5,24 +5,24 @@ import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { copyButton, field, h, loading, morph, table, tick } from "./dom.js";
+import { sourcesField } from "./floating.js";
 
 const PORT = { type: "number", min: 1, max: 65535 };
+const PROTOCOLS = [["both", "TCP and UDP"], ["tcp", "TCP"], ["udp", "UDP"]];
 const HTTPS_PORTS = [443, 8443];
 // These are the ports of SSH, mail, DNS, databases and remote desktops.
 const NO_WEB_PORTS = [22, 25, 53, 143, 465, 587, 993, 3306, 3389, 5432, 5900, 6379];
 
 const withPort = (address, port) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`);
 
-const sourcesField = (sources) => field("Allowed sources", "from", { autocomplete: "off", value: sources?.join(", "), placeholder: "all" },
-  "Allow incoming connections only from these addresses and subnets, for example 203.0.113.0/24");
 const restricted = (at) => at.replace(/ports$/, "restricted-ports");
 
 /** Shows where a published port is reached. It is a link, unless a browser is known to be of no use there. */
-export function portLink(address, { port, to }) {
-  const place = withPort(address ?? "", port);
-  if (!address || NO_WEB_PORTS.includes(to)) return place;
+export function portLink(address, { port, to, protocol }) {
+  const place = withPort(address ?? "", port) + (protocol ? `/${protocol}` : "");
+  if (!address || protocol === "udp" || NO_WEB_PORTS.includes(to)) return place;
   const scheme = HTTPS_PORTS.includes(to) || HTTPS_PORTS.includes(port) ? "https" : "http";
-  return h("a", { href: `${scheme}://${place}/`, target: "_blank", rel: "noreferrer" }, place);
+  return h("a", { href: `${scheme}://${withPort(address, port)}/`, target: "_blank", rel: "noreferrer" }, place);
 }
 
 /** A section that keeps up with the published ports of instance `ref`. */
@@ -57,28 +57,17 @@ export function sourcesAction(at, { port, from, network_uuid: network }, { chang
 
 /** Asks for a port, and publishes it at this path. */
 export async function publish(at, { changed }) {
-  const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "The port that clients connect to (TCP or UDP)"),
+  const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "The port that clients connect to"),
     field("Port of the instance", "to", PORT, "Leave empty to use the same port"),
+    field("Protocol", "protocol", { tag: "select", options: PROTOCOLS.map(([value, name]) => h("option", { value }, name)) }),
     tick("Public: each node forwards it from its own address", "public", false), sourcesField(null)];
   let port = 0;
   const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
     port = Number(elements.port.value);
-    const request = { port, to: Number(elements.to.value) || null };
+    const request = { port, to: Number(elements.to.value) || null, protocol: elements.protocol.value };
     const from = elements.from.value.trim();
     if (from) return call("POST", restricted(at), { ...request, public: elements.public.checked, from });
     return call("POST", elements.public.checked ? at.replace(/ports$/, "public-ports") : at, request);
   });
   if (done) changed(`Published port ${port}`);
-}
-
-/** Asks which ports are to be open at the floating address of `nic`, and to whom. */
-export async function openPorts(nic, { changed }) {
-  const ports = field("Ports", "ports", { autocomplete: "off", autofocus: true, value: nic.open_ports?.join(", "), placeholder: "all" },
-    "Allow incoming connections only on these ports, for example 22, 443");
-  const done = await ask(`Open ports of ${nic.floating}`, [ports, sourcesField(nic.from)], "Save", ({ elements }) => {
-    const chosen = elements.ports.value.split(/[\s,]+/).filter(Boolean);
-    const from = elements.from.value.trim() || (nic.from && "all");
-    return call("POST", path("interfaces", nic.uuid, "float"), { ports: chosen.length > 0 ? chosen : "all", from });
-  });
-  if (done) changed(`Updated the open ports of ${nic.floating}`);
 }

@@ -94,7 +94,7 @@ std::vector<WantedNetwork> NetworksWith(const Features& on) {
   WantedNetwork& ours = networks[0];
   const IpAddress guest = Ip("10.1.0.10");
   if (on.contains("floating address")) ours.floating = {{Ip("192.168.20.77"), guest}};
-  if (on.contains("open ports")) ours.floating = {{Ip("192.168.20.77"), guest, {80}}};
+  if (on.contains("open ports")) ours.floating = {{Ip("192.168.20.77"), guest, {{.port = 80}}}};
   ours.any_address = on.contains("any address");
   ours.restricted = on.contains("reach");
   if (ours.restricted) ours.reach_blocks = {"10.99.0.0/24"};

@@ -96,13 +96,14 @@ TEST_CASE("InterfaceStore: the open ports of a floating address stay until they 
   NetworkTestStore store;
   const InterfaceId id = store.Get(store.MakeIn({store.MakeNatNetwork()})).interfaces[0].uuid;
   const auto open = [&] { return store.interfaces.Find(id)->open_ports; };
-  REQUIRE(store.interfaces.Float(id, std::vector{22, 443}));
-  CHECK(open() == std::vector{22, 443});
+  const AdmittedPorts ports = {{.port = 22}, {443, Protocol::kTcp}};
+  REQUIRE(store.interfaces.Float(id, ports));
+  CHECK(open() == ports);
   REQUIRE(store.interfaces.Float(id));
-  CHECK(open() == std::vector{22, 443});
-  REQUIRE(store.interfaces.Float(id, std::vector<int>()));
+  CHECK(open() == ports);
+  REQUIRE(store.interfaces.Float(id, AdmittedPorts()));
   CHECK(open().empty());
-  REQUIRE(store.interfaces.Float(id, std::vector{22}));
+  REQUIRE(store.interfaces.Float(id, ports));
   REQUIRE(store.interfaces.Defloat(id));
   CHECK(open().empty());
 }

@@ -77,7 +77,7 @@ TEST_CASE("Nat: guests that share a published port take turns, but not those tha
 TEST_CASE("Nat: a floating address lets in the ports that are open, and its guest out", "[host]") {
   InNewNamespace([] {
     auto network = WithNat(5, "192.168.20.5");
-    network.floating = {{Ip("192.168.20.77"), Ip("10.1.0.10"), {22}}};
+    network.floating = {{Ip("192.168.20.77"), Ip("10.1.0.10"), {{.port = 22}}}};
     NatHost host({network});
     const auto guest = host.Guest(0, 10);
     const Station& outside = host.outside;

@@ -36,6 +36,8 @@ TEST_CASE("IsOutdated: a flow that the current rules would translate differently
   CHECK(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
   network.published[0].is_public = true;
   CHECK_FALSE(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
+  network.published[0].protocol = Protocol::kUdp;
+  CHECK(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
   const auto outward = [&](const Endpoint& guest, const Endpoint& seen_from) {
     Flow flow;
     flow.from = guest;
@@ -61,7 +63,7 @@ TEST_CASE("IsOutdated: datagrams that keep a port open to a removed source") {
   SECTION("the peer is a source") { flow.to = flow.led_to = At("203.0.113.7", 53); }
   SECTION("they leave from another port") { flow.seen_from.port = 40000; }
   SECTION("it is the guest's own connection") { flow.is_udp = false; }
-  SECTION("other ports are open") { network.floating[0].open_ports = {22}; }
+  SECTION("other ports are open") { network.floating[0].open_ports = {{.port = 22}}; }
   CHECK_FALSE(IsOutdated(network, flow));
 }
 

@@ -31,7 +31,10 @@ WantedNetwork Full() {
           .domain = "example.com",
           .floating_gateway = Ip("192.168.20.5"),
           .floating = {{Ip("192.168.20.6"), Ip("10.1.0.10")},
-                       {Ip("192.168.20.9"), Ip("10.1.0.11"), {22, 443}, office}},
+                       {Ip("192.168.20.9"),
+                        Ip("10.1.0.11"),
+                        {{.port = 22}, {443, sf::Protocol::kTcp}},
+                        office}},
           .routed = {Ip("192.168.20.7"), Ip("192.168.20.8")},
           .published = {{443, Ip("10.1.0.10"), 8443}},
           .publish_address = Ip("192.0.2.50")};

@@ -10,6 +10,7 @@
 #include "node/control/groups/groups.h"
 #include "node/control/groups/take.h"
 #include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/error.h"
@@ -113,8 +114,12 @@ Result<InstanceView> Take(Context& api, const Call& call, const TakeRequest& req
 
 Result<PortView> PublishAndDescribe(Context& api, const Call& call, const Group& group,
                                     const PortSpec& port) {
+  Group wanted = group;
+  const PublishedPort added = TRY(port.AddedTo(group.published));
+  wanted.published = {added};
+  TRY(control::CheckGroupWaysIn(api.control, group, wanted));
   const Network network = TRY(control::PublishGroupPort(api.control, group, port, call.warnings));
-  return ports::Describe(api, port.InPlaceOf(group.published), network);
+  return ports::Describe(api, added, network);
 }
 
 template <bool kIsPublic>
@@ -129,11 +134,11 @@ Result<PortView> Restrict(Context& api, const Call& call, const PortCreate& requ
   return PublishAndDescribe(api, call, group, control::KeepOmitted(port, request, group.published));
 }
 
-Result<void> Unpublish(Context& api, const Call& call) {
+Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
   const Group group = TRY(Resolve(api, call));
   const auto port = ToNumber<int>(call.names.at(1));
   if (!port) return Fail(Code::kNotFound, "published port {:.10} not found", call.names.at(1));
-  return control::UnpublishGroupPort(api.control, group, *port);
+  return control::UnpublishGroupPort(api.control, group, *port, request.protocol);
 }
 
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {

@@ -4,6 +4,7 @@
 #include "node/api/resources.h"
 #include "node/control/networks/interfaces.h"
 #include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/interfaces.h"
 
@@ -55,9 +56,9 @@ Result<InstancePortView> Restrict(Context& api, const Call& call,
   return DescribeChanged(api, call, interface, request.port);
 }
 
-Result<void> Unpublish(Context& api, const Call& call) {
+Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
   return control::UnpublishInstancePort(api.control, TRY(instances::Resolve(api, call)),
-                                        call.names.at(1));
+                                        call.names.at(1), request.protocol);
 }
 
 }  // namespace
@@ -80,7 +81,10 @@ Result<PortSpec> ReadPort(const Call& call, const PublishRequest& request, bool 
     return WrongField("public", "requires the …/public-ports endpoint");
   if (IsGiven(call.body, "from"))
     return WrongField("from", "requires the …/restricted-ports endpoint");
-  return PortSpec{request.port, request.to.value_or(request.port), is_public};
+  return PortSpec{.port = request.port,
+                  .to = request.to.value_or(request.port),
+                  .is_public = is_public,
+                  .protocol = request.protocol.value_or(Protocol::kBoth)};
 }
 
 PortView Describe(Context& api, const PublishedPort& port, const Network& network) {
@@ -89,7 +93,8 @@ PortView Describe(Context& api, const PublishedPort& port, const Network& networ
       .port = port.port,
       .to = port.to,
       .is_public = port.is_public,
-      .from = port.from};
+      .from = port.from,
+      .protocol = port.protocol};
   if (!port.is_public) return view;
   const auto& addresses =
       view.public_addresses.emplace(PublicAddresses(api, network.netblock6.has_value()));

@@ -24,7 +24,13 @@ json RequestFor(const Sources& sources) { return sources.empty() ? json() : json
 
 PortCreate RequestFor(const PublishedPort& port) {
   return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public,
-          RequestFor(port.from)};
+          RequestFor(port.from),
+          port.protocol == Protocol::kBoth ? std::nullopt : std::optional(port.protocol)};
+}
+
+/// In another namespace, the address is new, so the file must name its ports.
+json OpenPortsFor(bool floats, const json& ports) {
+  return floats && ports.is_null() ? json("all") : ports;
 }
 
 /// The long form needs CPUs and memory even if they are the defaults.
@@ -64,12 +70,13 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
   request.placed_on = view.requested_placement;
   for (const InterfaceView& nic : view.interfaces) {
     const std::string network = present.NameOfNetwork(nic.network_uuid);
-    request.interfaces.push_back({.network = network,
-                                  .address = nic.ipv4.value_or(kNoAddress),
-                                  .model = nic.model,
-                                  .floating = nic.floating.has_value(),
-                                  .open_ports = nic.open_ports,
-                                  .from = RequestFor(nic.from)});
+    request.interfaces.push_back(
+        {.network = network,
+         .address = nic.ipv4.value_or(kNoAddress),
+         .model = nic.model,
+         .floating = nic.floating.has_value(),
+         .open_ports = OpenPortsFor(nic.floating.has_value(), nic.open_ports),
+         .from = RequestFor(nic.from)});
     for (const PublishedPort& port : nic.published) {
       request.ports.push_back(
           {RequestFor(port), view.interfaces.size() > 1 ? std::optional(network) : std::nullopt});
@@ -85,8 +92,10 @@ json EntryFor(const GroupView& view, const LabObjects& present) {
   if (view.ready != kReadyWhenCreated) request.ready = view.ready;
   for (const PublishedPort& port : view.published) request.ports.push_back(RequestFor(port));
   if (auto member = ReadAnswer<MemberCreate>(view.instance)) {
-    for (InterfaceCreate& nic : member->interfaces)
+    for (InterfaceCreate& nic : member->interfaces) {
       nic.network = present.NameOfNetwork(nic.network);
+      nic.open_ports = OpenPortsFor(nic.floating, nic.open_ports);
+    }
     request.instance = MachineEntry(*member);
   }
   return ToApi(request, Spelling::kShortest);
@@ -121,8 +130,10 @@ void ShortenPorts(json& owner) {
   if (!owner.contains("ports")) return;
   for (json& port : owner["ports"]) {
     if (port.contains("network") || port.contains("public") || port.contains("from")) continue;
-    port = port.contains("to") ? json(port["port"].dump() + ":" + port["to"].dump())
-                               : json(port["port"]);
+    std::string word = port["port"].dump();
+    if (port.contains("to")) word += ":" + port["to"].dump();
+    if (port.contains("protocol")) word += "/" + TextAt(port, "protocol");
+    port = port.size() == 1 ? json(port["port"]) : json(word);
   }
 }
 

@@ -155,7 +155,7 @@ struct ShortForms {
     TRY(ExpandWords(machine / "network", &InterfaceOfWord));
     for (const Pointer& at : EntriesOf(machine / "network")) {
       TRY(Rename(at, "name", "network_uuid"));
-      TRY(ExpandWords(at / "open_ports", &OpenPortOfWord));
+      (void)EntriesOf(at / "open_ports");
       TRY(ExpandSources(at / "from"));
     }
     return {};

@@ -45,6 +45,7 @@ std::string ShowFields(const json& object, std::initializer_list<const char*> fi
 std::string ShowPort(const json& port) {
   std::string text = ShowAny(port["port"]);
   if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
+  if (port.contains("protocol")) text += "/" + TextAt(port, "protocol");
   if (port.value("public", false)) text += " (public)";
   if (port.contains("from")) text += " from " + Joined(port["from"], " ");
   const int interface = port.value("interface", 0);
@@ -252,9 +253,10 @@ std::set<std::string> NamesIn(const Plan& plan, ObjectKind kind) {
 
 void AddPorts(const std::string& address, const std::vector<PublishedPort>& ports,
               std::vector<std::string>& facts) {
-  for (const auto& [port, to, is_public, from] : ports) {
-    facts.push_back(is_public ? fmt::format("port {} at port {} of every node", to, port)
-                              : fmt::format("port {} at {}:{}", to, address, port));
+  for (const auto& [port, to, is_public, from, protocol] : ports) {
+    const std::string target = fmt::format("port {}{}", to, SuffixOf(protocol));
+    facts.push_back(is_public ? fmt::format("{} at port {} of every node", target, port)
+                              : fmt::format("{} at {}:{}", target, address, port));
     if (!from.empty()) facts.back() += " from " + Joined(from, " ");
   }
 }
@@ -266,7 +268,8 @@ std::string WhereIs(const InstanceView& instance,
   for (const InterfaceView& nic : instance.interfaces) {
     if (nic.ipv4) facts.push_back(*nic.ipv4);
     if (nic.ipv6) facts.push_back(*nic.ipv6);
-    if (nic.floating) facts.push_back("floating " + *nic.floating);
+    if (nic.floating)
+      facts.push_back(fmt::format("floating {} ({})", *nic.floating, AdmittedAt(nic)));
     if (const auto found = port_addresses.find(nic.uuid); found != port_addresses.end())
       AddPorts(found->second, nic.published, facts);
   }

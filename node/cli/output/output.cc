@@ -44,12 +44,15 @@ T OrEmpty(const json& value) {
   return ReadAnswer<T>(value).value_or(T());
 }
 
-std::string Addresses(const std::vector<InterfaceView>& interfaces) {
+std::string Addresses(const std::vector<InterfaceView>& interfaces, Style style) {
   std::string text;
   for (const InterfaceView& interface : interfaces) {
     if (!text.empty()) text += ", ";
     text += interface.ipv4.value_or("-");
-    if (interface.floating) text += fmt::format(" ({})", *interface.floating);
+    if (interface.floating) {
+      text += fmt::format(" ({}{})", *interface.floating,
+                          style.columns > 0 ? ": " + AdmittedAt(interface) : "");
+    }
     if (interface.ipv6) text += ", " + *interface.ipv6;
   }
   return text.empty() ? "-" : text;
@@ -98,10 +101,10 @@ std::string TextOf(const Cell& cell, Style style) {
       if (!value.is_number()) break;
       return Time(static_cast<std::time_t>(value.get<double>()), style.columns > 0);
     case Format::kAddresses:
-      return Printable(Addresses(OrEmpty<std::vector<InterfaceView>>(value)));
+      return Printable(Addresses(OrEmpty<std::vector<InterfaceView>>(value), style));
     case Format::kActor: return Printable(ActorOf(OrEmpty<ActorView>(value)));
     case Format::kNodeState:
-
+    case Format::kAdmitted:
     case Format::kOptional:
     case Format::kPlain: break;
   }
@@ -198,6 +201,8 @@ Cells CellsOf(const std::vector<Column>& columns, const json& object, Style styl
         cells.emplace_back(TitleOf(column, style), ValueAt(object, column.field), column.format);
     if (column.format == Format::kNodeState && style.columns > 0)
       cell.value = NodeState(OrEmpty<NodeView>(object));
+    if (column.format == Format::kAdmitted && !cell.value.is_null())
+      cell.value = AdmittedAt(OrEmpty<InterfaceView>(object));
   }
   return cells;
 }
@@ -246,20 +251,23 @@ std::string RenderCells(const Cells& cells, Style style) {
   return style == Style::kSimple || rows.empty() ? simple : Aligned(rows);
 }
 
-std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects) {
-  std::erase_if(columns, [&objects](const Column& column) {
+std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects, Style style) {
+  std::erase_if(columns, [&](const Column& column) {
+    const bool is_for_people = column.format == Format::kAdmitted;
+    if (is_for_people && style == Style::kSimple) return true;
     const auto lacks_it = [&](const json& one) { return ValueAt(one, column.field).is_null(); };
-    return column.format == Format::kOptional && std::ranges::all_of(objects, lacks_it);
+    return (is_for_people || column.format == Format::kOptional) &&
+           std::ranges::all_of(objects, lacks_it);
   });
   return columns;
 }
 
 std::string RenderTable(const View& view, const json& objects, Style style) {
-  return RenderRows(RowsOf(ColumnsFor(view.columns, objects), objects, style), style);
+  return RenderRows(RowsOf(ColumnsFor(view.columns, objects, style), objects, style), style);
 }
 
 std::string RenderRecord(const View& view, const json& object, Style style) {
-  const auto columns = ColumnsFor(view.columns, json::array({object}));
+  const auto columns = ColumnsFor(view.columns, json::array({object}), style);
   std::string text = RenderCells(CellsOf(columns, object, style), style);
   for (const Part& part : view.parts) {
     const json objects = ValueAt(object, part.field);
@@ -310,6 +318,14 @@ std::string GrowingTable::Render(Style style, const json& objects) {
   }
   if (!has_titles) rows.erase(rows.begin());
   return rows.empty() ? "" : RenderRows(rows, style);
+}
+
+std::string AdmittedAt(const InterfaceView& nic) {
+  const json& ports = nic.open_ports;
+  return fmt::format(
+      "{} from {}",
+      ports.empty() ? "all ports" : (ports.size() == 1 ? "port " : "ports ") + Plain(ports),
+      nic.from.empty() ? "anybody" : Plain(nic.from));
 }
 
 std::string BytesInWords(double bytes) {

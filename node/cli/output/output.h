@@ -10,13 +10,15 @@
 #include <vector>
 #include "node/cli/args/field_path.h"
 #include "node/cli/client.h"
+#include "node/types/interface.h"
 
 namespace sf::cli {
 
 enum class Format {
   kPlain,      ///< text as it is, null as "-", lists joined by commas, objects as JSON
   kTime,       ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
-  kAddresses,  ///< of interfaces, with their floating ones: "10.0.0.20 (192.168.20.3)"
+  kAddresses,  ///< of interfaces: "10.0.0.20 (192.168.20.3)"; on a terminal, with AdmittedAt()
+  kAdmitted,   ///< AdmittedAt(); left out with --simple, and if no interface floats
   kNodeState,  ///< on a terminal: "up, network node, drained"
   kBytes,      ///< "1.1 GiB"; for scripts, the number
   kAge,        ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
@@ -122,6 +124,9 @@ class GrowingTable {
   std::vector<std::size_t> widths_;
   bool is_first_ = true;
 };
+
+/// Says what is open at the floating address of `nic`, and to whom: "ports 22,443 from anybody".
+std::string AdmittedAt(const InterfaceView& nic);
 
 /// "1.1 GiB"
 std::string BytesInWords(double bytes);

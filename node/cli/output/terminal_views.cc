@@ -72,26 +72,16 @@ std::string OnlyFrom(const Sources& sources) {
   return sources.empty() ? "" : fmt::format(" (only from {})", SourcesInWords(sources));
 }
 
-/// Describes the floating addresses that not everybody may use.
-std::string RestrictedAddresses(const InstanceView& instance) {
-  std::vector<std::string> addresses;
-  for (const InterfaceView& nic : instance.interfaces) {
-    if (nic.floating && !nic.from.empty()) addresses.push_back(*nic.floating + OnlyFrom(nic.from));
-  }
-  return WithCommas(addresses);
-}
-
 Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePortView>& ports) {
   std::vector<std::string> published;
   published.reserve(ports.size());
   for (const InstancePortView& port : ports)
-    published.push_back(
-        fmt::format("{}:{} to {}{}", port.address, port.port, port.to, OnlyFrom(port.from)));
+    published.push_back(fmt::format("{}:{}{} to {}{}", port.address, port.port,
+                                    SuffixOf(port.protocol), port.to, OnlyFrom(port.from)));
   return {{"Name", instance.name},
           {"State", Capitalised(ToString(instance.status))},
           {"Error", instance.error_message},
           {"Addresses", instance.interfaces, Format::kAddresses},
-          {"Floating address", RestrictedAddresses(instance)},
           {"Published ports", WithCommas(published)},
           {"Image", instance.disk_spec.empty() ? "" : ImageInWords(instance.disk_spec.front())},
           {"CPUs", instance.cpus},
@@ -157,7 +147,8 @@ Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
     const std::string place = port.is_public  ? "public port "
                               : group.address ? *group.address + ":"
                                               : "port ";
-    ports.push_back(fmt::format("{}{} to {}{}", place, port.port, port.to, OnlyFrom(port.from)));
+    ports.push_back(fmt::format("{}{}{} to {}{}", place, port.port, SuffixOf(port.protocol),
+                                port.to, OnlyFrom(port.from)));
   }
   return {{"Name", group.name},
           {"Ready", ready},

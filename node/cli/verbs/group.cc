@@ -180,7 +180,7 @@ Verb SetGroupVerb() {
     constexpr std::string_view kRead[] = {
         "disk",       "diskspec", "floated",         "network",  "networkspec",  "sshkey",
         "sshkeydata", "userdata", "encodeduserdata", "metadata", "side-channel", "delete-after",
-        "agent",      "no-agent", "hyperv",          "device"};
+        "agent",      "no-agent", "hyperv",          "device",   "ports"};
     if (std::ranges::find(kRead, parameter.Key()) != std::end(kRead)) {
       parameters.push_back(parameter);
     }
@@ -263,9 +263,14 @@ Noun GroupNoun() {
                     endpoints::kRestrictGroupPort},
                    "Publish a port, with a load balancer over all ready instances.",
                    "publish web 80",
-                   {kGroup, {"port", "external port; 443:8443 if the instances use another one"}}),
+                   {kGroup,
+                    {"port",
+                     "external port; 443:8443 if the instances use another one; add /tcp or /udp "
+                     "to open only that protocol"}}),
        MakeVerb("unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
-                "unpublish web 80", Nothing(), {kGroup, {"port", "external port"}}),
+                "unpublish web 80", Nothing(),
+                {kGroup, {"port", "external port; add /tcp or /udp to close only that protocol"}},
+                &UnpublishRequestOf),
        DeleteGroupVerb(), EventsVerb("group", endpoints::kListGroupEvents, "events web"),
        SetMetadataVerb("group", endpoints::kGroupMetadata, "set-metadata web owner ops"),
        DeleteMetadataVerb("group", endpoints::kGroupMetadata, "delete-metadata web owner")}};

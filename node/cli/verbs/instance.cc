@@ -54,10 +54,11 @@ View InstanceTable() {
 }
 
 std::vector<Column> InterfaceColumns() {
-  return {{"UUID", &InterfaceView::uuid},    {"NETWORK", &InterfaceView::network_uuid},
-          {"ADDRESS", &InterfaceView::ipv4}, {"FLOATING", &InterfaceView::floating},
-          {"MAC", &InterfaceView::mac},      {"MODEL", &InterfaceView::model},
-          {"STATE", &InterfaceView::state}};
+  return {
+      {"UUID", &InterfaceView::uuid},    {"NETWORK", &InterfaceView::network_uuid},
+      {"ADDRESS", &InterfaceView::ipv4}, {"FLOATING", &InterfaceView::floating},
+      {"MAC", &InterfaceView::mac},      {"MODEL", &InterfaceView::model},
+      {"STATE", &InterfaceView::state},  {"ADMITS", &InterfaceView::floating, Format::kAdmitted}};
 }
 
 View InstanceRecord() {
@@ -132,7 +133,8 @@ Verb AddInterfaceVerb() {
                                {"IPv6 address", &InterfaceView::ipv6},
                                {"Floating", &InterfaceView::floating},
                                {"MAC", &InterfaceView::mac},
-                               {"State", &InterfaceView::state}}),
+                               {"State", &InterfaceView::state},
+                               {"Admits", &InterfaceView::floating, Format::kAdmitted}}),
                        {kInstance}, &InterfaceRequest);
   for (const Parameter& parameter : InterfaceParameters()) verb.parameters.push_back(parameter);
   return verb;
@@ -149,15 +151,16 @@ Result<InterfaceView> FindInterface(ApiClient& client, const Arguments& given, b
 }
 
 Result<Outcome> Float(ApiClient& client, const Arguments& given, Style style) {
-  json request = TRY(OpenPortsRequest(given));
-  if (Has(given, "from")) request[KeyOf(&FloatRequest::from)] = All(given, "from");
-  const bool changes = !request.empty() && FindInterface(client, given, /*floats=*/true);
+  const json request = TRY(FloatRequestOf(given));
+  const bool changes = FindInterface(client, given, /*floats=*/true).has_value();
+  if (!changes) TRY(NeededPorts(given));
   const std::string uuid = TRY(FindInterface(client, given, changes)).uuid;
   TRY(client.CallWithJson(endpoints::kFloatInterface, {uuid}, request));
   std::string answer;
   const InterfaceView nic =
       TRY(client.Call(endpoints::kGetInterface, {uuid}, {}, {.text = &answer}));
   if (style == Style::kJson) return Outcome{Render(Nothing(), style, answer)};
+  Hint("the address admits " + AdmittedAt(nic));
   return Outcome{nic.floating.value_or("") + "\n"};
 }
 
@@ -168,9 +171,10 @@ Result<Outcome> Defloat(ApiClient& client, const Arguments& given, Style style) 
 }
 
 std::vector<Verb> FloatVerbs() {
-  Verb give = MakeVerb("float", endpoints::kFloatInterface,
-                       "Assign a floating address to an instance, and print the address.",
-                       "float web1", Lines(), {kInstance, OpenPortsFlag(), SourcesFlag()});
+  Verb give = MakeVerb(
+      "float", endpoints::kFloatInterface,
+      "Assign a floating address to an instance, or change what is open there. Print the address.",
+      "float web1 --ports 22,443", Lines(), {kInstance, OpenPortsFlag(), SourcesFlag()});
   give.run = &Float;
   Verb take = MakeVerb("defloat", endpoints::kDefloatInterface, "Release the floating address.",
                        "defloat web1", Nothing(), {kInstance});

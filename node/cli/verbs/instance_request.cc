@@ -17,6 +17,7 @@
 #include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/verbs/ports.h"
 #include "node/cli/verbs/stored_images.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
@@ -57,10 +58,11 @@ Result<void> MakeNumber(json& pairs, const char* key) {
   return {};
 }
 
-const Parameter kFloated = {"-f,--floated NETWORK",
-                            "NETWORK or NETWORK@ADDRESS; also assigns a floating address",
-                            {},
-                            Type::kMany};
+const Parameter kFloated = {
+    "-f,--floated NETWORK",
+    "NETWORK or NETWORK@ADDRESS; also assigns a floating address, which needs --ports",
+    {},
+    Type::kMany};
 const Parameter kNetworkFlag = {
     "-n,--network",
     "NETWORK or NETWORK@ADDRESS, by name or UUID; NICs from -f come first in the guest",
@@ -71,6 +73,18 @@ const Parameter kNetworkSpec = {"-N,--networkspec SPEC",
                                 "NICs from -n come first in the guest",
                                 {},
                                 Type::kMany};
+
+/// The node cannot insist on ports, because the original's clients send the same requests.
+Result<void> AddOpenPorts(const Arguments& given, json& networks) {
+  bool uses_flag = false;
+  for (json& nic : networks) {
+    if (!nic.value("float", false) || nic.contains("open_ports")) continue;
+    nic["open_ports"] = TRY(NeededPorts(given));
+    uses_flag = true;
+  }
+  if (uses_flag || !Has(given, "ports")) return {};
+  return Fail(Code::kInvalid, "--ports requires a floating address; add -f NETWORK");
+}
 
 Result<json> Networks(const Arguments& given) {
   json networks = json::array();
@@ -86,6 +100,7 @@ Result<json> Networks(const Arguments& given) {
     }
     networks.push_back(std::move(spec));
   }
+  TRY(AddOpenPorts(given, networks));
   return networks;
 }
 
@@ -236,6 +251,7 @@ std::vector<Parameter> InstanceParameters() {
            {},
            Type::kMany},
           kFloated,
+          OpenPortsFlag(),
           kNetworkFlag,
           kNetworkSpec,
           {"-i,--sshkey FILE", "SSH public key file to authorize for login"},
@@ -339,7 +355,7 @@ Result<json> InstanceChange(const Arguments& given) {
   json body = json::object();
   if (Has(given, "cpus")) body["cpus"] = TRY(WholeNumber("cpus", Text(given, "cpus")));
   if (Has(given, "memory")) body["memory"] = TRY(Size("memory", Text(given, "memory"), kMegabyte));
-  if (any({"floated", "network", "networkspec"})) body["network"] = TRY(Networks(given));
+  if (any({"floated", "ports", "network", "networkspec"})) body["network"] = TRY(Networks(given));
   if (any({"disk", "diskspec"})) body["disk"] = TRY(Disks(given));
   if (any({"sshkey", "sshkeydata"})) body["ssh_key"] = TRY(KeyText(given));
   if (any({"userdata", "encodeduserdata"})) body["user_data"] = TRY(UserData(given));
@@ -349,7 +365,9 @@ Result<json> InstanceChange(const Arguments& given) {
   return body;
 }
 
-std::vector<Parameter> InterfaceParameters() { return {kFloated, kNetworkFlag, kNetworkSpec}; }
+std::vector<Parameter> InterfaceParameters() {
+  return {kFloated, OpenPortsFlag(), kNetworkFlag, kNetworkSpec};
+}
 
 Result<json> InterfaceRequest(const Arguments& given) {
   json networks = TRY(Networks(given));

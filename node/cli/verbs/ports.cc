@@ -3,33 +3,34 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <sstream>
 #include <utility>
 
 #include "node/base/text.h"
 #include "node/cli/client.h"
-#include "node/cli/output/terminal.h"
+#include "node/types/codec.h"
 #include "node/types/endpoints/interfaces.h"
 
 namespace sf::cli {
 
 using nlohmann::json;
 
-/// Removes "/tcp" or "/udp", as Docker has them.
-static std::string WithoutProtocol(const std::string& typed) {
-  const std::string port = Lowered(Trimmed(typed));
-  if (!port.ends_with("/tcp") && !port.ends_with("/udp")) return port;
-  Warn(typed + ": a port is always open for both TCP and UDP");
-  return port.substr(0, port.rfind('/'));
-}
-
 Result<json> PortRequest(const std::string& typed) {
-  const std::string ports = WithoutProtocol(typed);
+  std::string ports = Lowered(Trimmed(typed));
+  const Protocol protocol = TakeSuffix(ports);
   const std::size_t colon = std::min(ports.find(':'), ports.size());
   json request = {{"port", nullptr}};
   request["port"] = TRY(WholeNumber("port", ports.substr(0, colon)));
   if (colon < ports.size()) request["to"] = TRY(WholeNumber("port", ports.substr(colon + 1)));
+  if (protocol != Protocol::kBoth) request["protocol"] = ToString(protocol);
   return request;
+}
+
+Result<json> UnpublishRequestOf(const Arguments& given) {
+  std::string port = Lowered(Text(given, "port"));
+  const UnpublishRequest request{TakeSuffix(port)};
+  if (port.find('/') != std::string::npos)
+    return Fail(Code::kInvalid, "invalid port '{}': expected 443, 443/tcp or 443/udp", port);
+  return ToApi(request);
 }
 
 Part PublicAddressesPart() {
@@ -42,6 +43,7 @@ static View PublishedView() {
   return Record({{"Address", &PortView::address},
                  {"Port", &PortView::port},
                  {"Leads to port", &PortView::to},
+                 {"Protocol", &PortView::protocol, Format::kOptional},
                  {"Open to", &PortView::from, Format::kOptional}},
                 {PublicAddressesPart()});
 }
@@ -84,39 +86,43 @@ std::vector<Verb> PortVerbs() {
   const std::vector<Column> columns = {{"ADDRESS", &PortView::address},
                                        {"PORT", &PortView::port},
                                        {"TO", &PortView::to},
-                                       {"FROM", &PortView::from, Format::kOptional}};
-  return {PublishVerb({endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
-                       endpoints::kRestrictInstancePort},
-                      "Publish a port of an instance, for TCP and UDP, and print its address.",
-                      "publish web1 443:8443",
-                      {instance,
-                       {"port", "external port; 443:8443 if the instance uses another one"},
-                       {"--network", "network of the interface (default: the first with NAT)",
-                        &InstancePublishRequest::network}}),
-          MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
-                   "unpublish web1 443", Nothing(), {instance, {"port", "external port"}}),
-          MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.",
-                   "ports web1", Table(columns), {instance})};
+                                       {"FROM", &PortView::from, Format::kOptional},
+                                       {"ONLY", &PortView::protocol, Format::kOptional}};
+  return {
+      PublishVerb({endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
+                   endpoints::kRestrictInstancePort},
+                  "Publish a port of an instance, and print its address.", "publish web1 443:8443",
+                  {instance,
+                   {"port",
+                    "external port; 443:8443 if the instance uses another one; add /tcp or /udp to "
+                    "open only that protocol"},
+                   {"--network", "network of the interface (default: the first with NAT)",
+                    &InstancePublishRequest::network}}),
+      MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
+               "unpublish web1 443", Nothing(),
+               {instance, {"port", "external port; add /tcp or /udp to close only that protocol"}},
+               &UnpublishRequestOf),
+      MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.", "ports web1",
+               Table(columns), {instance})};
 }
 
 Parameter OpenPortsFlag() {
-  return {"--ports",
-          "allow only these inbound ports, like 22,443, or all to allow every port again"};
+  return {"--ports LIST",
+          "the ports to open at the floating address, like 22,443 or 53/udp, or all; a new address "
+          "needs them"};
 }
 
-Result<json> OpenPortOfWord(const std::string& typed) {
-  return json(TRY(WholeNumber("ports", WithoutProtocol(typed))));
+Result<json> NeededPorts(const Arguments& given) {
+  if (!Has(given, "ports")) return PortsAreMissing("--ports");
+  const auto ports = TRY(ParseOpenPorts(Text(given, "ports"), "--ports")).value_or(AdmittedPorts());
+  return ports.empty() ? json("all") : ShowOpenPorts(ports);
 }
 
-Result<json> OpenPortsRequest(const Arguments& given) {
-  if (!Has(given, "ports")) return json::object();
-  if (Text(given, "ports") == "all") return json{{"ports", "all"}};
-  json request = {{"ports", json::array()}};
-  std::istringstream ports(Text(given, "ports"));
-  for (std::string port; std::getline(ports, port, ',');) {
-    const json number = TRY(OpenPortOfWord(port));
-    request["ports"].push_back(number);
-  }
+// With only --from, the node can tell whether the address is new.
+Result<json> FloatRequestOf(const Arguments& given) {
+  json request = json::object();
+  if (Has(given, "from")) request["from"] = All(given, "from");
+  if (Has(given, "ports") || request.empty()) request["ports"] = TRY(NeededPorts(given));
   return request;
 }
 

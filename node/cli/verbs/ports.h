@@ -27,13 +27,15 @@ Parameter SourcesFlag();
 
 /// --ports of the verbs that give a floating address.
 Parameter OpenPortsFlag();
-/// Its field for the API; {} without the flag.
-Result<nlohmann::json> OpenPortsRequest(const Arguments& given);
+/// The body of a request for a floating address, from --ports and --from.
+Result<nlohmann::json> FloatRequestOf(const Arguments& given);
+/// Reads --ports, which a new floating address needs.
+Result<nlohmann::json> NeededPorts(const Arguments& given);
 
-/// Reads one of these ports: "22" or "22/tcp".
-Result<nlohmann::json> OpenPortOfWord(const std::string& typed);
+/// The body of `sf instance unpublish` and `sf group unpublish`.
+Result<nlohmann::json> UnpublishRequestOf(const Arguments& given);
 
-/// The request for a published port that was typed as "443" or "443:8443".
+/// The request for a published port that was typed as "443", "443:8443" or "53/udp".
 Result<nlohmann::json> PortRequest(const std::string& typed);
 
 }  // namespace sf::cli

@@ -234,10 +234,11 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
   if (Text(given, "snapshot").find('/') == std::string::npos)
     return Fail(Code::kInvalid,
                 "--snapshot expects INSTANCE/SNAPSHOT; sf instance snapshots lists them");
-  const std::set<std::string> allowed = {
-      "name",        "snapshot",     "cpus",        "memory", "disk-size",  "placement",
-      "floated",     "network",      "networkspec", "sshkey", "sshkeydata", "password",
-      "no-password", "delete-after", "namespace",   "yes",    "no-yes",     "tag"};
+  const std::set<std::string> allowed = {"name",        "snapshot",     "cpus",       "memory",
+                                         "disk-size",   "placement",    "floated",    "network",
+                                         "networkspec", "sshkey",       "sshkeydata", "password",
+                                         "no-password", "delete-after", "namespace",  "yes",
+                                         "no-yes",      "tag",          "ports"};
   for (const auto& [flag, values] : given) {
     if (!allowed.contains(flag))
       return Fail(Code::kInvalid,

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/groups/group_members.h"
@@ -21,6 +22,7 @@
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
 #include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/group_request.h"
 #include "node/types/side_channels.h"
@@ -74,10 +76,9 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
                       group.ready);
   }
   for (const InterfaceSpec& spec : interfaces) {
-    if (spec.open_ports || spec.floating_from) {
+    if (spec.floating_from) {
       return WrongField("instance.network",
-                        "has {}, which groups do not support; publish ports instead",
-                        spec.open_ports ? "open_ports" : "from");
+                        "has from, which groups do not support; publish ports instead");
     }
     if (group.keep + (group.surge ? 1 : 0) <= 1 || (spec.address.empty() && spec.mac.empty()))
       continue;
@@ -185,6 +186,21 @@ void WarnOfDropped(const Instance& before, const Instance& after,
                   drops_disks ? "; to change only the image, use image (sf: --image)" : ""));
 }
 
+/// An undo opens nothing, so the `former` request for members gets the open ports of the `present`
+/// one, and no floating address that this one lacks.
+void KeepOpenPorts(const json& present, json& former) {
+  const auto interfaces_of = [](const json& request) {
+    return ReadAnswer<MemberCreate>(request).value_or(MemberCreate()).interfaces;
+  };
+  const auto now = interfaces_of(present);
+  const auto then = interfaces_of(former);
+  for (std::size_t i = 0; i < then.size(); ++i) {
+    const InterfaceCreate open = i < now.size() ? now[i] : InterfaceCreate();
+    if (!then[i].floating || (open.floating && open.open_ports == then[i].open_ports)) continue;
+    former["network"][i].update({{"float", open.floating}, {"open_ports", open.open_ports}});
+  }
+}
+
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   if (edit == GroupEdit::kRoll) {
     group.wanted[kRevision] = group.version;
@@ -194,6 +210,7 @@ Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
     return Fail(Code::kConflict, "group {} has no previous completed rollout to revert to",
                 group.name);
   } else {
+    KeepOpenPorts(group.wanted, group.previous);
     group.wanted = std::exchange(group.previous, json());
     group.completed = MarkOf(group.wanted);
   }
@@ -248,7 +265,7 @@ Result<void> PublishAll(Context& context, const Request& request, const Group& g
                         const std::vector<PublishedPort>& before = {}) {
   for (const PublishedPort& port : ports) {
     if (std::ranges::count(before, port) > 0) continue;
-    const PortSpec spec{port.port, port.to, port.is_public, port.from};
+    const PortSpec spec{port.port, port.to, port.is_public, port.from, port.protocol};
     const auto published = PublishGroupPort(context, group, spec, request.warnings);
     if (!published) return InField("ports", tl::unexpected(published.error()));
   }
@@ -329,8 +346,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
     TRY(AdmitNewRequest(context, request, row.described.emplace(DescribeMember(context, wanted))));
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     for (const PublishedPort& port : is.published) {
-      if (std::ranges::none_of(wanted.published,
-                               std::bind_front(&PortSpec::Forwards, SpecOf(port))))
+      if (std::ranges::none_of(wanted.published, std::bind_front(&PortSpec::Keeps, SpecOf(port))))
         TRY(within.store.groups.Unpublish(is.uuid, port.port));
     }
     TRY(PublishAll(within, request, TRY(StoreChange(within, is.uuid, row)), wanted.published,
@@ -359,6 +375,7 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
       TRY(UseFullImageNames(context, request, group, asked.instance, /*keeps_meanings=*/false));
   TRY(ReadWholeGroup(asked, group));
   const Instance member = TRY(CheckGroup(group, request.body));
+  TRY(CheckGroupWaysIn(context, Group(), group));
 
   return Together<Group>(context, store::Finish::kCommit, [&](Context& outer) -> Result<Group> {
     TRY(WithDefaultNetwork(
@@ -384,8 +401,15 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
   }
   Group preview = group;
   TRY(ApplyEdit(edit, body, preview));
+  if (edit == GroupEdit::kUndo && preview.wanted != group.previous) {
+    request.warnings.push_back(fmt::format(
+        "an undo does not change what is open at floating addresses; to change that: sf group set "
+        "{} -f NETWORK --ports PORTS",
+        ReferenceTo(group.name_space.value, group.name)));
+  }
   const bool sets_request = edit == GroupEdit::kSet && IsGiven(request.body, "instance");
   const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
+  if (sets_request) TRY(CheckGroupWaysIn(context, group, preview));
   RowChange row{.edit = {}, .renews_stale_members = sets_request};
   row.edit = [&](Group& present) -> Result<void> {
     TRY(ApplyEdit(edit, body, present));
@@ -420,6 +444,7 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
   TRY(ReadWholeGroup(asked, wanted));
   const Instance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");
+  TRY(CheckGroupWaysIn(context, group, wanted));
   ChangeView change;
   TRY(WithDefaultNetwork(context, request.caller, member.spec,
                          [&](Context& within) -> Result<void> {
@@ -447,8 +472,8 @@ Result<Network> PublishGroupPort(Context& context, const Group& group, const Por
               group.name);
 }
 
-Result<void> UnpublishGroupPort(Context& context, const Group& group, int port) {
-  TRY(context.store.groups.Unpublish(group.uuid, port));
+Result<void> UnpublishGroupPort(Context& context, const Group& group, int port, Protocol protocol) {
+  TRY(context.store.groups.Unpublish(group.uuid, port, protocol));
   WakeHolder(context);
   return {};
 }

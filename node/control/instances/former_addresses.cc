@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/instances/former_addresses.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <utility>
 
+#include "node/base/reference.h"
+#include "node/control/differences.h"
 #include "node/model/network_advice.h"
 #include "node/types/error.h"
 
@@ -51,18 +56,66 @@ Result<void> ExposeAsBefore(Context& context, const Interface& before, const Int
   return {};
 }
 
+std::string NameOf(const Instance& instance) {
+  return ReferenceTo(instance.spec.name_space.value, instance.spec.name);
+}
+
+std::string FlagFor(const Sources& from) {
+  return from.empty() ? "" : fmt::format(" --from {}", fmt::join(from, ","));
+}
+
+std::string CommandToPublish(const Instance& instance, const Interface& nic,
+                             const PublishedPort& port) {
+  return fmt::format("sf instance publish {} {}{}{}{}{}{}", NameOf(instance), port.port,
+                     port.to == port.port ? "" : fmt::format(":{}", port.to),
+                     SuffixOf(port.protocol), port.is_public ? " --public" : "",
+                     instance.interfaces.size() > 1 ? " --network " + nic.network.value : "",
+                     FlagFor(port.from));
+}
+
+std::string CommandToFloat(const Instance& instance, const Interface& nic,
+                           const Interface& before) {
+  std::string ports = ToString(before.open_ports, ",");
+  if (ports.empty()) ports = before.floating_from.empty() ? "all" : "PORTS";
+  return fmt::format("sf {} --ports {}{}",
+                     instance.interfaces.size() > 1 ? "interface float " + nic.uuid.value
+                                                    : "instance float " + NameOf(instance),
+                     ports, FlagFor(before.floating_from));
+}
+
 }  // namespace
 
 Result<Instance> RecordWithFormerAddresses(Context& context, const Instance& wanted,
-                                           const Instance& then, const Placement& placement,
-                                           Warnings& warnings) {
-  const Instance made = TRY(CreateWithFreeAddresses(context, wanted, placement, warnings));
+                                           const NamedSnapshot& snapshot,
+                                           const Placement& placement, Warnings& warnings) {
+  const Instance& then = snapshot.instance;
+  Instance made = TRY(CreateWithFreeAddresses(context, wanted, placement, warnings));
+  if (!snapshot.has_last_ways_in) {
+    WarnOfClosedWaysIn(then, made, warnings);
+    return made;
+  }
   const auto former = MatchInterfaces(then.interfaces, wanted.spec.interfaces);
   for (std::size_t i = 0; i < former.size(); ++i) {
     if (former[i] != nullptr)
       TRY(ExposeAsBefore(context, *former[i], made.interfaces.at(i).uuid, warnings));
   }
   return context.store.instances.Find(made.uuid);
+}
+
+void WarnOfClosedWaysIn(const Instance& then, const Instance& now, Warnings& warnings) {
+  const auto former = MatchInterfaces(then.interfaces, AsRequested(now).spec.interfaces);
+  for (std::size_t i = 0; i < former.size(); ++i) {
+    if (former[i] == nullptr) continue;
+    const Interface& nic = now.interfaces[i];
+    for (const PublishedPort& port : former[i]->published) {
+      if (std::ranges::count(nic.published, port.port, &PublishedPort::port) > 0) continue;
+      warnings.push_back(fmt::format("port {} stays closed; to publish it again: {}", port.port,
+                                     CommandToPublish(now, nic, port)));
+    }
+    if (former[i]->floating.empty() || !nic.floating.empty()) continue;
+    warnings.push_back(fmt::format("the floating address {} is not restored; to get a new one: {}",
+                                   former[i]->floating, CommandToFloat(now, nic, *former[i])));
+  }
 }
 
 }  // namespace sf::control

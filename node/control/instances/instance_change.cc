@@ -21,7 +21,7 @@
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
-#include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -125,6 +125,11 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   // The images are not looked up if the request names them as before, because a name may be gone by
   // now.
   const Instance is = AsRequested(instance);
+  std::vector<InterfaceSpec> ways_in = wanted.spec.interfaces;
+  for (const std::size_t i : KeepRestrictions(instance.interfaces, ways_in)) {
+    if (!ways_in[i].open_ports) return PortsAreMissing(fmt::format("network[{}].open_ports", i));
+  }
+  TRY(CheckSourcesHold(is.spec.interfaces, ways_in));
   auto differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
   const bool has_other_disks = std::ranges::count(differences, "disk", &Difference::field) > 0;
   if (has_other_disks) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/base/fields.h"
+#include "node/base/json_text.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/images/image_names.h"
 #include "node/control/instances/architecture_fit.h"
@@ -12,7 +13,7 @@
 #include "node/control/instances/password.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
-#include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
@@ -41,6 +42,8 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
+  // Only the original's long request may omit the ports, because its clients cannot name them.
+  if (!TextAt(request.body, "image").empty()) TRY(CheckNamesPorts(parsed.spec.interfaces));
   WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
   std::string password;
   if (TRY(ReadField<bool>(request.body, "password"))) password = TRY(GivePassword(parsed.spec));
@@ -53,6 +56,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
     TRY(LookUp(within, request.caller, wanted));
     TRY(CheckJobsNetworkIsIsolated(within, wanted.spec));
     TRY(WarnOfChildsImages(within, request, wanted.spec));
+    TRY(CheckSourcesHold({}, wanted.spec.interfaces));
     WarnOfSources(within, wanted.spec.interfaces, request.warnings);
     NewInstance create{wanted, FromImages(), NewGuest()};
     create.repeatable = repeatable;
@@ -96,7 +100,7 @@ Result<void> Expose(Context& context, const InstanceId& id, std::vector<Interfac
   for (std::size_t i = 0; i < present.size(); ++i) {
     if (!wanted[i].floating) TRY(interfaces.Defloat(present[i].uuid));
     for (const PublishedPort& port : present[i].published) {
-      const auto keeps_it = [&port](const PortSpec& spec) { return spec.Forwards(port); };
+      const auto keeps_it = [&port](const PortSpec& spec) { return spec.Keeps(port); };
       if (std::ranges::none_of(wanted[i].published, keeps_it))
         TRY(interfaces.Unpublish(present[i].uuid, port.port));
     }

@@ -21,6 +21,7 @@
 #include "node/control/instances/password.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/control/networks/ways_in.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 #include "node/types/lab_owner.h"
@@ -160,6 +161,8 @@ Result<Instance> DescribeClone(Context& context, const Request& request,
       nic.model = kWindowsNic;
     spec.interfaces.push_back(TRY(ToInterfaceSpec(nic, fmt::format("network[{}]", position))));
   }
+  TRY(CheckNamesPorts(spec.interfaces));
+  TRY(CheckSourcesHold({}, spec.interfaces));
   return wanted;
 }
 
@@ -190,6 +193,7 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
     WarnOfLabFile(wanted, warnings);
     TRY(within.store.named_snapshots.LockLineage(snapshot));
     TRY(CheckIsGone(within, then, wanted.spec));
+    TRY(within.store.named_snapshots.ForgetLastWaysIn(snapshot));
     const SameGuest guest{then};
     const FromSnapshot origin = TRY(UseSnapshot(within, request, snapshot, guest, asked, wanted));
     TRY(DropDeletedNetworks(within, wanted, warnings));

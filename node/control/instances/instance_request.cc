@@ -128,7 +128,7 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
   if (request.mac) spec.mac = CanonicalMac(*request.mac);
   spec.model = request.model;
   spec.floating = request.floating;
-  spec.open_ports = request.open_ports;
+  spec.open_ports = TRY(ParseOpenPorts(request.open_ports, where + ".open_ports"));
   spec.floating_from = TRY(ParseSources(request.from, where + ".from"));
 
   if (request.mac && spec.mac.empty()) {
@@ -140,9 +140,6 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
     return WrongField(where + ".float", "requires an interface with an address");
   if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "requires float");
   if (spec.floating_from && !spec.floating) return WrongField(where + ".from", "requires float");
-  if (spec.open_ports && spec.open_ports->empty()) {
-    return WrongField(where + ".open_ports", "is empty; without float, no port is open");
-  }
   return spec;
 }
 

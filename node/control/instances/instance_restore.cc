@@ -2,7 +2,6 @@
 #include "node/control/instances/instance_restore.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "node/base/reference.h"
 #include "node/control/differences.h"
 #include "node/control/instances/earlier_guest.h"
+#include "node/control/instances/former_addresses.h"
 #include "node/control/instances/instance_from_snapshot.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
@@ -37,49 +37,56 @@ Result<RebuiltInstance> ReturnTo(Context& context, const Request& request, const
   return rebuilt;
 }
 
-/// Gives the `former` interfaces the lists of the `present` ones, so that no removed source
-/// returns.
-void UseSourcesOf(const std::vector<InterfaceSpec>& present, std::vector<InterfaceSpec>& former) {
-  for (std::size_t i = 0; i < std::min(present.size(), former.size()); ++i) {
-    if (former[i].floating && present[i].floating_from)
-      former[i].floating_from = present[i].floating_from;
-  }
-  std::map<int, Sources> of_ports;
-  for (const InterfaceSpec& nic : present) {
-    for (const PortSpec& port : nic.published) {
-      if (port.from) of_ports.emplace(port.port, *port.from);
-    }
-  }
-  for (InterfaceSpec& nic : former) {
-    for (PortSpec& port : nic.published) {
-      if (of_ports.contains(port.port)) port.from = of_ports[port.port];
+void CopyFloating(const InterfaceSpec& from, InterfaceSpec& to) {
+  to.floating = from.floating;
+  to.open_ports = from.open_ports;
+  to.floating_from = from.floating_from;
+}
+
+/// Gives an interface that returns only those of its ways in that are open now, with their present
+/// settings. Its floating address succeeds that of the `present` interface at its `position`.
+void KeepWhatIsOpen(const std::vector<InterfaceSpec>& present, std::size_t position,
+                    InterfaceSpec& nic) {
+  CopyFloating(nic.floating && position < present.size() ? present[position] : InterfaceSpec(),
+               nic);
+  for (const PortSpec& former : std::exchange(nic.published, {})) {
+    for (const InterfaceSpec& other : present) {
+      const auto open = std::ranges::find(other.published, former.port, &PortSpec::port);
+      if (open == other.published.end()) continue;
+      nic.published.push_back(*open);
+      break;
     }
   }
 }
 
 /// If the replacement has exchanged interfaces, the old ones return, as long as their networks
-/// exist. An interface that has stayed keeps its present ports.
-Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& wanted) {
+/// exist. An interface that has stayed keeps its present ports, and no other one gets them.
+/// Returns whether the interfaces have changed.
+Result<bool> UseInterfacesOf(Context& context, const Instance& then, Instance& wanted) {
   std::vector<InterfaceSpec>& present = wanted.spec.interfaces;
   std::vector<InterfaceSpec> former = AsRequested(then).spec.interfaces;
   const auto is_same = [](const InterfaceSpec& one, const InterfaceSpec& other) {
     return one.network == other.network && one.mac == other.mac && one.address == other.address &&
            one.model == other.model;
   };
-  if (std::ranges::mismatch(former, present, is_same).in1 == former.end()) return {};
-  UseSourcesOf(present, former);
-  for (InterfaceSpec& nic : former) {
+  if (std::ranges::mismatch(former, present, is_same).in1 == former.end()) return false;
+  std::vector<InterfaceSpec> leaving = present;
+  std::vector<std::size_t> returning;
+  for (std::size_t i = 0; i < former.size(); ++i) {
+    InterfaceSpec& nic = former[i];
     const auto networks = TRY(context.store.networks.List({.uuid = nic.network}));
-    if (networks.empty() || networks[0].state != NetworkState::kCreated) return {};
-    const auto kept = std::ranges::find(present, nic.mac, &InterfaceSpec::mac);
-    if (kept == present.end() || kept->network != nic.network) continue;
-    nic.floating = kept->floating;
-    nic.open_ports = kept->open_ports;
-    nic.floating_from = kept->floating_from;
-    nic.published = kept->published;
+    if (networks.empty() || networks[0].state != NetworkState::kCreated) return false;
+    const auto kept = std::ranges::find(leaving, nic.mac, &InterfaceSpec::mac);
+    if (kept == leaving.end() || kept->network != nic.network) {
+      returning.push_back(i);
+      continue;
+    }
+    CopyFloating(*kept, nic);
+    nic.published = std::exchange(*kept, {}).published;
   }
+  for (const std::size_t i : returning) KeepWhatIsOpen(leaving, i, former[i]);
   present = std::move(former);
-  return {};
+  return true;
 }
 
 /// Clients repeat a request after kNotReady. If a restore waited so for another replacement, it
@@ -161,8 +168,9 @@ Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
   const Instance wanted = AsEarlierGuest(context, instance, then);
   const FromEarlierDisks origin{then};
   Instance with_old_interfaces = wanted;
-  TRY(UseInterfacesOf(context, then, with_old_interfaces));
+  const bool has_other_interfaces = TRY(UseInterfacesOf(context, then, with_old_interfaces));
   auto undone = ReturnTo(context, request, instance, then, with_old_interfaces, origin);
+  if (undone && has_other_interfaces) WarnOfClosedWaysIn(then, undone->successor, request.warnings);
   if (undone || undone.error().reason != Reason::kAddressInUse) return undone;
   request.warnings.push_back(fmt::format("{}, so {} keeps its current interfaces",
                                          undone.error().message, instance.spec.name));

@@ -65,8 +65,9 @@ Result<Placement> RankWithoutPredecessor(Context& context, const NewInstance& re
 Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& request,
                                           const Instance& row, const Placement& placement,
                                           Warnings& warnings) {
-  if (const auto* guest = std::get_if<SameGuest>(&request.identity))
-    return RecordWithFormerAddresses(context, row, guest->then, placement, warnings);
+  const auto* const origin = std::get_if<FromSnapshot>(&request.origin);
+  if (origin != nullptr && std::holds_alternative<SameGuest>(request.identity))
+    return RecordWithFormerAddresses(context, row, origin->snapshot, placement, warnings);
   if (request.group && request.group->tenure) {
     const Tenure& tenure = *request.group->tenure;
     const auto succeed = [&](store::Session& session, Instance& made) {

@@ -15,24 +15,6 @@
 namespace sf::control {
 namespace {
 
-/// Names the present open ports and sources wherever `wanted` names none, so that a restriction
-/// also survives a move to another network. An interface that did not float before gets the
-/// restriction of the one whose position it takes.
-void KeepRestrictions(const Instance& old, Instance& wanted) {
-  KeepPortSources(old.interfaces, wanted.spec.interfaces);
-  const auto matches = MatchInterfaces(old.interfaces, wanted.spec.interfaces);
-  for (std::size_t i = 0; i < matches.size(); ++i) {
-    InterfaceSpec& nic = wanted.spec.interfaces[i];
-    const bool has_floated = matches[i] != nullptr && !matches[i]->floating.empty();
-    const Interface* const before =
-        !has_floated && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
-    if (!nic.floating || before == nullptr) continue;
-    const InterfaceSpec kept = SpecOf(*before);
-    if (!nic.open_ports) nic.open_ports = kept.open_ports;
-    if (!nic.floating_from) nic.floating_from = kept.floating_from;
-  }
-}
-
 /// Whether the disks of `old` become the undo of its successor. Otherwise, `old` passes its own
 /// undo on: an unused copy of a snapshot must not displace the last disks that a guest has written
 /// to.
@@ -66,7 +48,7 @@ Result<Replacement> Replacement::Plan(Context& context, const NewInstance& reque
   if (!plan.is_undo_ && !plan.old_becomes_undo_) row.undo = old.undo;
   if (plan.is_undo_ && old.is_unfinished_undo())
     row.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
-  KeepRestrictions(old, row);
+  KeepRestrictions(old.interfaces, row.spec.interfaces);
   return plan;
 }
 

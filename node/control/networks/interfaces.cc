@@ -8,6 +8,7 @@
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/control/networks/port_requests.h"
+#include "node/control/networks/ways_in.h"
 #include "node/model/network_advice.h"
 #include "node/types/error.h"
 
@@ -28,10 +29,12 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
               instance.uuid);
 }
 
-Result<Interface> PublishAt(Context& context, const InterfaceId& id, const PortSpec& port) {
-  TRY(context.store.interfaces.Publish(id, port, context.shares_ports));
+Result<Interface> PublishAt(Context& context, const Interface& interface, const PortSpec& port) {
+  TRY(ChangeWaysIn(context, interface.instance, [&](Context& within) {
+    return within.store.interfaces.Publish(interface.uuid, port, context.shares_ports);
+  }));
   WakeHolder(context);
-  return context.store.interfaces.Find(id);
+  return context.store.interfaces.Find(interface.uuid);
 }
 
 }  // namespace
@@ -49,14 +52,17 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
       return InField("network", Fail(Code::kConflict, "instance {} is on node {}, which {}",
                                      instance.spec.name, node.name, lack));
   }
-  const auto add = [&](Context& within) -> Result<Interface> {
+  Interface made;
+  TRY(ChangeWaysIn(context, instance.uuid, [&](Context& within) -> Result<void> {
     auto added = within.store.interfaces.Add(instance.uuid, spec);
     if (!added && !added.error().field.empty())
       return InField("network", tl::unexpected(added.error()));
-    if (!added || !spec.floating) return added;
-    return FloatInterface(within, added->uuid, spec.open_ports, spec.floating_from);
-  };
-  Interface made = TRY(Together<Interface>(context, store::Finish::kCommit, add));
+    made = TRY(std::move(added));
+    if (!spec.floating) return {};
+    TRY(within.store.interfaces.Float(made.uuid, spec.open_ports, spec.floating_from));
+    made = TRY(within.store.interfaces.Find(made.uuid));
+    return {};
+  }));
   context.wake(instance.node);
   WakeHolder(context);
   return made;
@@ -71,12 +77,16 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
                                  instance.spec.name, HowToRenewNetworkSettings(instance.spec)));
 }
 
-Result<Interface> FloatInterface(Context& context, const InterfaceId& id,
-                                 const std::optional<std::vector<int>>& open_ports,
+Result<Interface> FloatInterface(Context& context, const Interface& interface,
+                                 const std::optional<AdmittedPorts>& open_ports,
                                  const std::optional<Sources>& from) {
-  TRY(context.store.interfaces.Float(id, open_ports, from));
+  // The original's request has no body, so one with sources is from a client that can name ports.
+  if (interface.floating.empty() && from && !open_ports) return PortsAreMissing("ports");
+  TRY(ChangeWaysIn(context, interface.instance, [&](Context& within) {
+    return within.store.interfaces.Float(interface.uuid, open_ports, from);
+  }));
   WakeHolder(context);
-  return context.store.interfaces.Find(id);
+  return context.store.interfaces.Find(interface.uuid);
 }
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
@@ -88,7 +98,7 @@ Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
                                       const PortSpec& port,
                                       const std::optional<std::string>& network) {
-  return PublishAt(context, TRY(InterfaceForPort(context, instance, network)).uuid, port);
+  return PublishAt(context, TRY(InterfaceForPort(context, instance, network)), port);
 }
 
 Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
@@ -101,16 +111,16 @@ Result<Interface> RestrictInstancePort(Context& context, const Instance& instanc
   const Interface interface = present != instance.interfaces.end() && !request.network
                                   ? *present
                                   : TRY(InterfaceForPort(context, instance, request.network));
-  return PublishAt(context, interface.uuid, KeepOmitted(port, request, interface.published));
+  return PublishAt(context, interface, KeepOmitted(port, request, interface.published));
 }
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
-                                   const std::string& text) {
+                                   const std::string& text, Protocol protocol) {
   const auto port = ToNumber<int>(text);
   for (const Interface& interface : instance.interfaces) {
     if (!port || std::ranges::count(interface.published, *port, &PublishedPort::port) == 0)
       continue;
-    TRY(context.store.interfaces.Unpublish(interface.uuid, *port));
+    TRY(context.store.interfaces.Unpublish(interface.uuid, *port, protocol));
     WakeHolder(context);
     return {};
   }

@@ -20,8 +20,8 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
                         std::vector<std::string>& warnings);
 
 /// An empty list opens all ports, or admits all sources. Without a list, they stay as they are.
-Result<Interface> FloatInterface(Context& context, const InterfaceId& id,
-                                 const std::optional<std::vector<int>>& open_ports,
+Result<Interface> FloatInterface(Context& context, const Interface& interface,
+                                 const std::optional<AdmittedPorts>& open_ports,
                                  const std::optional<Sources>& from);
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id);
@@ -36,6 +36,6 @@ Result<Interface> RestrictInstancePort(Context& context, const Instance& instanc
                                        const InstancePortCreate& request);
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
-                                   const std::string& text);
+                                   const std::string& text, Protocol protocol);
 
 }  // namespace sf::control

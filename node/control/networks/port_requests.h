@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "node/control/context.h"
+#include "node/base/result.h"
 #include "node/model/interface.h"
 
 namespace sf::control {
@@ -19,13 +19,5 @@ Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
 /// If `port` is among `present`, it keeps the fields that its `request` omits.
 PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
                      const std::vector<PublishedPort>& present);
-
-/// Warns of each list of sources that admits more clients than its owner may expect, or that
-/// another way into the same guest bypasses.
-void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,
-                   std::vector<std::string>& warnings);
-/// Does the same for the stored interfaces of `instance`.
-void WarnOfSources(const Context& context, const InstanceId& instance,
-                   std::vector<std::string>& warnings);
 
 }  // namespace sf::control

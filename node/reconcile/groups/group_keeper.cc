@@ -227,6 +227,7 @@ Result<void> GroupKeeper::MakeMissing(const Group& group, const GroupPlan& plan,
 Result<void> GroupKeeper::AdoptPort(const Group& group, const std::vector<Instance>& members) {
   if (group.ready != "created" || !group.ready_by.empty()) return {};
   for (const PublishedPort& published : group.published) {
+    if (!Includes(published.protocol, Protocol::kTcp)) continue;
     std::vector<net::GuestPort> ports;
     for (const Instance& member : members) {
       if (const auto port = PortOf(member, published.to); port && Serves(member))

@@ -81,13 +81,13 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   network.hosts.push_back({guest.mac, address, guest.name});
   if (network.netblock6) network.hosts.back().instance = guest.instance;
   const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
-  for (const auto& [port, to, is_public, from] : guest.published) {
-    network.published.push_back(
-        {to_port(port), address, to_port(to), /*leaving=*/false, is_public, DescribeSources(from)});
+  for (const auto& [port, to, is_public, from, protocol] : guest.published) {
+    network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/false, is_public,
+                                 DescribeSources(from), protocol});
   }
-  for (const auto& [port, to, is_public, from] : guest.shared) {
+  for (const auto& [port, to, is_public, from, protocol] : guest.shared) {
     network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/!guest.ready,
-                                 is_public, DescribeSources(from)});
+                                 is_public, DescribeSources(from), protocol});
   }
   // Several members have the name of their group. A record of the network's owner replaces it.
   const std::string name = Lowered(guest.group);
@@ -95,8 +95,7 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
     network.records.push_back({name, address});
   }
   if (guest.floating.empty()) return {};
-  net::FloatingAddress floating{TRY(IpAddress::Parse(guest.floating)), address};
-  std::ranges::transform(guest.open_ports, std::back_inserter(floating.open_ports), to_port);
+  net::FloatingAddress floating{TRY(IpAddress::Parse(guest.floating)), address, guest.open_ports};
   floating.from = DescribeSources(guest.floating_from);
   network.floating.push_back(std::move(floating));
   return {};

@@ -78,8 +78,8 @@ struct Guest {
   std::string ipv4;
   std::string floating;  ///< empty: none
   std::vector<PublishedPort> published = {};
-  std::vector<int> open_ports = {};  ///< of its floating address; empty: all
-  std::string group = {};            ///< the name of its group; empty: none
+  AdmittedPorts open_ports = {};  ///< of its floating address; empty: all
+  std::string group = {};         ///< the name of its group; empty: none
   /// Published ports that lead to all members of its group that are ready.
   std::vector<PublishedPort> shared = {};
   bool ready = true;  ///< whether it takes new connections for its group

@@ -15,9 +15,11 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
+#include "node/types/json_fields.h"
 
 namespace sf::store {
 namespace {
@@ -61,8 +63,18 @@ Event EventOf(const GroupId& group, std::string message) {
   return {.object_type = "group", .object = group.value, .message = std::move(message)};
 }
 
+/// 0.6.0 would give the members floating addresses with all ports open, or fail to create them.
+Result<void> CheckNodesKnowRequest(Session& session, const Group& group) {
+  const auto names_ports = [](const nlohmann::json& nic) { return IsGiven(nic, "open_ports"); };
+  if (!IsGiven(group.wanted, "network") ||
+      std::ranges::none_of(group.wanted["network"], names_ports))
+    return {};
+  return CheckAllUpgraded(session);
+}
+
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
                            std::string message) {
+  TRY(CheckNodesKnowProtocols(session, group.published));
   TRY(session.Execute(
       "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?",
       ToText(group.published), group.uuid));
@@ -134,6 +146,7 @@ Result<Group> GroupStore::Create(const Group& wanted) {
   TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockNamespace(session, wanted.name_space));
     TRY(CheckNames(session, wanted));
+    TRY(CheckNodesKnowRequest(session, wanted));
     const auto inserted = session.Execute(
         "INSERT INTO instance_groups (uuid, name, namespace, keep, ready, surge, wanted, previous,"
         " problem, metadata, ready_by, predates_job_isolation, created_at)"
@@ -167,6 +180,7 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
     Group group = TRY(LockGroup(session, id));
     const std::int64_t kept = group.keep;
     const RequestEffects effects = TRY(change(group, TRY(SelectInstances(session, {.group = id}))));
+    TRY(CheckNodesKnowRequest(session, group));
     if (group.keep > kept) TRY(CheckNames(session, group));
     if (group.keep < kept) TRY(FreePlaces(session, group));
     if (effects.interfaces) TRY(ClaimGroupPorts(session, group, *effects.interfaces));
@@ -199,10 +213,10 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
                                  const PortSpec& wanted, bool in_cluster) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
-    const PublishedPort port = wanted.InPlaceOf(group.published);
+    const PublishedPort port = TRY(wanted.AddedTo(group.published));
     if (std::ranges::count(group.published, port) > 0) return {};
-    if (ChangeSources(group.published, port))
-      return SetGroupPorts(session, events_, group, SourcesMessage(port));
+    if (const auto message = ChangeInPlace(group.published, port))
+      return SetGroupPorts(session, events_, group, *message);
     // A port becomes public without being closed first.
     EraseUnlessPublic(group.published, port);
     if (group.published.size() >= kMaxPorts) {
@@ -220,22 +234,20 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
   });
 }
 
-Result<void> GroupStore::Unpublish(const GroupId& id, int port) {
+Result<void> GroupStore::Unpublish(const GroupId& id, int port, Protocol protocol) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
-    const auto has_it = [port](const PublishedPort& each) { return each.port == port; };
-    if (std::erase_if(group.published, has_it) == 0) {
-      return Fail(Code::kNotFound, "published port {} not found", port);
-    }
-    if (std::ranges::count(group.published, ReadyPort(group.ready).value_or(0),
-                           &PublishedPort::to) == 0) {
+    TRY(ClosePort(group.published, port, protocol));
+    const auto is_health_check = [&group](const PublishedPort& each) {
+      return each.to == ReadyPort(group.ready) && Includes(each.protocol, Protocol::kTcp);
+    };
+    if (std::ranges::none_of(group.published, is_health_check)) {
       TRY(
           session.Execute("UPDATE instance_groups SET ready = 'created', ready_by = ''"
                           " WHERE uuid = ? AND ready_by = 'port'",
                           id));
     }
-    return SetGroupPorts(session, events_, group,
-                         fmt::format("port {} is published no longer", port));
+    return SetGroupPorts(session, events_, group, UnpublishedMessage(port, protocol));
   });
 }
 

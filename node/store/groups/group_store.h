@@ -56,7 +56,8 @@ class GroupStore {
   /// those of InterfaceStore::Publish().
   Result<void> Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
                        const PortSpec& wanted, bool in_cluster);
-  Result<void> Unpublish(const GroupId& id, int port);  ///< kNotFound
+  Result<void> Unpublish(const GroupId& id, int port,
+                         Protocol protocol = Protocol::kBoth);  ///< kNotFound
   /// Makes this port of the members the health check, for as long as it is published.
   Result<void> AdoptPort(const GroupId& id, int port);
   /// Stores a new Group::named_in_full. That is no change of the group, and replaces no member.

@@ -2,7 +2,6 @@
 #include "node/store/images/named_snapshot_store.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -12,7 +11,6 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_store.h"
 #include "node/store/instances/instance_store.h"
-#include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 #include "node/types/image.h"
@@ -45,37 +43,42 @@ Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
   return {};
 }
 
-std::string RecordForRestore(Instance instance) {
+/// This key in the record of an instance is NamedSnapshot::has_last_ways_in.
+constexpr const char* kHasLastWaysIn = "has_last_ways_in";
+
+std::string RecordForRestore(Instance instance, bool has_last_ways_in = false) {
   for (Interface& nic : instance.interfaces) nic.metadata.clear();
-  return Encoded(instance).dump(-1, ' ', false, json::error_handler_t::replace);
+  json record = Encoded(instance);
+  if (has_last_ways_in) record[kHasLastWaysIn] = true;
+  return record.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-void CopySources(const Interface& present, Interface& recorded) {
-  if (!present.floating.empty()) recorded.floating_from = present.floating_from;
-  for (PublishedPort& port : recorded.published) {
-    const auto now = std::ranges::find(present.published, port.port, &PublishedPort::port);
-    if (now != present.published.end()) port.from = now->from;
-  }
+/// An interface that is not among the `last` ones has no ways in.
+void CopyWaysIn(const std::vector<Interface>& last, Interface& recorded) {
+  const auto same = std::ranges::find_if(last, [&recorded](const Interface& nic) {
+    return nic.network == recorded.network && nic.mac == recorded.mac;
+  });
+  const Interface ways = same == last.end() ? Interface() : *same;
+  recorded.published = ways.published;
+  recorded.floating = ways.floating;
+  recorded.open_ports = ways.open_ports;
+  recorded.floating_from = ways.floating_from;
 }
 
-bool HasSources(const Interface& nic) {
-  return !nic.floating_from.empty() ||
-         std::ranges::any_of(nic.published, [](const auto& port) { return !port.from.empty(); });
-}
-
-Result<void> ChangeRecordedInterfaces(Session& session, const InstanceId& instance,
-                                      const std::function<void(Interface&)>& change) {
-  const auto instances = TRY(SelectInstances(session, {.uuid = instance}));
-  if (instances.empty()) return {};
-  for (const Row& row : TRY(session.Query("SELECT artifact_uuid, instance_record FROM "
-                                          "named_snapshots WHERE lineage = ? FOR UPDATE",
-                                          LineageOf(instances.front())))) {
-    auto recorded =
-        TRY(Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
-                              "the instance of a snapshot"));
-    std::ranges::for_each(recorded.interfaces, change);
+/// Without `last`, the snapshots keep their ways in, but these no longer count as the last ones.
+Result<void> RecordWaysIn(Session& session, const InstanceId& lineage,
+                          const std::optional<std::vector<Interface>>& last) {
+  for (const Row& row : TRY(session.Query(
+           "SELECT artifact_uuid, instance_record FROM named_snapshots WHERE lineage = ?",
+           lineage))) {
+    auto recorded = Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
+                                      "the instance of a snapshot");
+    if (!recorded) continue;  // A damaged snapshot must not keep its instance from being deleted.
+    for (Interface& nic : recorded->interfaces) {
+      if (last) CopyWaysIn(*last, nic);
+    }
     TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
-                        RecordForRestore(std::move(recorded)), row.Text(0)));
+                        RecordForRestore(*std::move(recorded), last.has_value()), row.Text(0)));
   }
   return {};
 }
@@ -153,8 +156,9 @@ Result<std::vector<NamedSnapshot>> NamedSnapshotStore::Select(
     snapshot.state = row.Text(2);
     snapshot.error_message = row.Text(3);
     snapshot.created_at = row.Real(4);
-    TRY(DecodeInto(json::parse(row.Text(5), nullptr, /*allow_exceptions=*/false), snapshot.instance,
-                   "the instance of a snapshot"));
+    const json record = json::parse(row.Text(5), nullptr, /*allow_exceptions=*/false);
+    TRY(DecodeInto(record, snapshot.instance, "the instance of a snapshot"));
+    snapshot.has_last_ways_in = record.contains(kHasLastWaysIn);
     const json parts = json::parse(row.Text(6), nullptr, /*allow_exceptions=*/false);
     for (const auto& part : parts.items()) {
       const auto blob = blobs.find(TextAt(parts, part.key().c_str()));
@@ -177,6 +181,12 @@ Result<void> NamedSnapshotStore::LockLineage(const NamedSnapshot& snapshot) {
       database_.Query("SELECT 1 FROM artifacts WHERE uuid = ? AND live = 1", snapshot.artifact));
   if (rows.empty()) return Fail(Code::kNotFound, "snapshot {} not found", snapshot.name);
   return {};
+}
+
+Result<void> NamedSnapshotStore::ForgetLastWaysIn(const NamedSnapshot& snapshot) {
+  return database_.Transaction<void>([&](Session& session) {
+    return RecordWaysIn(session, LineageOf(snapshot.instance), std::nullopt);
+  });
 }
 
 Result<void> NamedSnapshotStore::RecordTransfer(const BlobId& part, std::int64_t bytes,
@@ -224,24 +234,13 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
               artifact, rows[0].Text(0));
 }
 
-Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface) {
-  return ChangeRecordedInterfaces(session, interface.instance, [&](Interface& recorded) {
-    if (recorded.mac == interface.mac) CopySources(interface, recorded);
-  });
-}
-
 Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance) {
-  const auto last =
-      TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ? AND f.live = 1", {instance.value}));
-  if (std::ranges::none_of(last, HasSources)) return {};
-  return ChangeRecordedInterfaces(session, instance, [&last](Interface& recorded) {
-    const auto same = std::ranges::find(last, recorded.mac, &Interface::mac);
-    const Interface ways = same == last.end() ? Interface() : *same;
-    recorded.published = ways.published;
-    recorded.floating = ways.floating;
-    recorded.open_ports = ways.open_ports;
-    recorded.floating_from = ways.floating_from;
-  });
+  for (Instance& last : TRY(SelectInstances(session, {.uuid = instance}))) {
+    std::erase_if(last.interfaces, [](const Interface& nic) { return nic.state == "deleted"; });
+    // An instance that is replaced has already passed its interfaces on.
+    if (!last.interfaces.empty()) TRY(RecordWaysIn(session, LineageOf(last), last.interfaces));
+  }
+  return {};
 }
 
 }  // namespace sf::store

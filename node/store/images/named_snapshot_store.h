@@ -40,6 +40,9 @@ class NamedSnapshotStore {
   /// kNotFound if this one was deleted meanwhile.
   Result<void> LockLineage(const NamedSnapshot& snapshot);
 
+  /// Call it when the instance of `snapshot` returns, because its ports may then change again.
+  Result<void> ForgetLastWaysIn(const NamedSnapshot& snapshot);
+
   /// Records how much of `part` a node has fetched. Ignores other blobs.
   Result<void> RecordTransfer(const BlobId& part, std::int64_t bytes, std::int64_t total_bytes);
 
@@ -56,12 +59,8 @@ class NamedSnapshotStore {
 /// Returns kConflict for a named snapshot, which must not lose a version.
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);
 
-/// Gives the present sources of `interface` to the records in its instance's snapshots. Otherwise,
-/// a restore after a deletion would open a port to all again.
-Result<void> CopySourcesToSnapshots(Session& session, const Interface& interface);
-
-/// Call before `instance` is deleted. If it has a list of sources, its snapshots get its last ports
-/// and floating addresses, because one that was closed since might lead around that list.
+/// Call before `instance` is deleted. Its snapshots get its last ports and floating addresses, so
+/// that a restore opens nothing that was closed since they were taken.
 Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance);
 
 }  // namespace sf::store

@@ -11,17 +11,18 @@
 
 #include "node/base/port_ranges.h"
 #include "node/model/namespace.h"
-#include "node/store/images/named_snapshot_store.h"
 #include "node/store/networks/address_pool.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/node_store.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/types/error.h"
 
 namespace sf::store {
 namespace {
 
 Result<void> SetPublished(Session& session, const Interface& interface) {
+  TRY(CheckNodesKnowProtocols(session, interface.published));
   TRY(
       session.Execute("UPDATE interfaces SET published = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
@@ -64,21 +65,21 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
 std::string ToText(const std::vector<PublishedPort>& published) {
   std::vector<std::string> words;
   for (const PublishedPort& port : published) {
-    std::string& word =
-        words.emplace_back(fmt::format("{}{}{}", port.port, port.is_public ? '=' : ':', port.to));
+    std::string& word = words.emplace_back(fmt::format(
+        "{}{}{}{}", port.port, port.is_public ? '=' : ':', port.to, SuffixOf(port.protocol)));
     for (const std::string& source : port.from) word.append(",").append(source);
   }
   return fmt::to_string(fmt::join(words, " "));
 }
 
 std::string PublishedMessage(const PublishedPort& port) {
-  return fmt::format("port {} was published as {}{}{:.500}", port.to,
-                     port.is_public ? "the public port " : "", port.port,
+  return fmt::format("port {} was published as {}{}{}{:.500}", port.to,
+                     port.is_public ? "the public port " : "", port.port, SuffixOf(port.protocol),
                      port.from.empty() ? "" : " for " + SourcesInWords(port.from));
 }
 
-std::string SourcesMessage(const PublishedPort& port) {
-  return fmt::format("sources of port {}: {:.500}", port.port, SourcesInWords(port.from));
+std::string UnpublishedMessage(int port, Protocol protocol) {
+  return fmt::format("port {}{} is published no longer", port, SuffixOf(protocol));
 }
 
 std::vector<PublishedPort> ParsePublished(const std::string& text) {
@@ -89,7 +90,10 @@ std::vector<PublishedPort> ParsePublished(const std::string& text) {
     std::istringstream parts(word);
     PublishedPort port;
     char colon = 0;
-    if (!(parts >> port.port >> colon >> port.to)) continue;
+    OpenPort target;
+    if (!(parts >> port.port >> colon >> target)) continue;
+    port.to = target.port;
+    port.protocol = target.protocol;
     port.is_public = colon == '=';
     port.from.assign(std::istream_iterator<std::string>(parts), {});
     published.push_back(std::move(port));
@@ -97,12 +101,31 @@ std::vector<PublishedPort> ParsePublished(const std::string& text) {
   return published;
 }
 
-bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& port) {
+std::optional<std::string> ChangeInPlace(std::vector<PublishedPort>& published,
+                                         const PublishedPort& port) {
   const auto same =
       std::ranges::find_if(published, std::bind_front(&PortSpec::Forwards, SpecOf(port)));
-  if (same == published.end()) return false;
-  same->from = port.from;
-  return true;
+  if (same == published.end()) return std::nullopt;
+  if (std::exchange(*same, port).protocol != port.protocol) return PublishedMessage(port);
+  return fmt::format("sources of port {}: {:.500}", port.port, SourcesInWords(port.from));
+}
+
+Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol) {
+  const auto open = std::ranges::find(published, port, &PublishedPort::port);
+  if (open == published.end() || !Overlap(open->protocol, protocol))
+    return Fail(Code::kNotFound, "published port {}{} not found", port, SuffixOf(protocol));
+  if (const auto rest = Without(open->protocol, protocol)) {
+    open->protocol = *rest;
+  } else {
+    published.erase(open);
+  }
+  return {};
+}
+
+Result<void> CheckNodesKnowProtocols(Session& session,
+                                     const std::vector<PublishedPort>& published) {
+  const auto has_both = [](const PublishedPort& port) { return port.protocol == Protocol::kBoth; };
+  return std::ranges::all_of(published, has_both) ? Result<void>() : CheckAllUpgraded(session);
 }
 
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port) {
@@ -177,14 +200,13 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
     const auto record = [&](std::string message) -> Result<void> {
       TRY(SetPublished(session, interface));
-      if (wanted.from) TRY(CopySourcesToSnapshots(session, interface));
       return events_.Add(session, {.object_type = "instance",
                                    .object = interface.instance.value,
                                    .message = std::move(message)});
     };
-    const PublishedPort port = wanted.InPlaceOf(published);
+    const PublishedPort port = TRY(wanted.AddedTo(published));
     if (std::ranges::count(published, port) > 0) return {};
-    if (ChangeSources(published, port)) return record(SourcesMessage(port));
+    if (const auto message = ChangeInPlace(published, port)) return record(*message);
     // A port becomes public without being closed first.
     if (EraseUnlessPublic(published, port)) TRY(SetPublished(session, interface));
     if (published.size() >= kMaxPorts) {
@@ -207,17 +229,14 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
   });
 }
 
-Result<void> InterfaceStore::Unpublish(const InterfaceId& id, int port) {
+Result<void> InterfaceStore::Unpublish(const InterfaceId& id, int port, Protocol protocol) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Interface interface = TRY(LockInterface(session, id));
-    const auto has_it = [port](const PublishedPort& each) { return each.port == port; };
-    if (std::erase_if(interface.published, has_it) == 0) {
-      return Fail(Code::kNotFound, "published port {} not found", port);
-    }
+    TRY(ClosePort(interface.published, port, protocol));
     TRY(SetPublished(session, interface));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,
-                                 .message = fmt::format("port {} is published no longer", port)});
+                                 .message = UnpublishedMessage(port, protocol)});
   });
 }
 

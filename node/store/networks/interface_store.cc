@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <sstream>
@@ -10,11 +11,11 @@
 
 #include "node/base/uuid.h"
 #include "node/store/access/namespace_limits.h"
-#include "node/store/images/named_snapshot_store.h"
 #include "node/store/networks/address_pool.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 
@@ -31,9 +32,17 @@ std::string RandomMac() {
   return fmt::format("02:00:00:{:.2}:{:.2}:{:.2}", random, random.substr(2), random.substr(4));
 }
 
+/// Returns the column `open_ports`. 0.6.0 would misread a protocol there.
+Result<std::string> ColumnFor(Session& session, const AdmittedPorts& ports) {
+  const auto has_both = [](const OpenPort& port) { return port.protocol == Protocol::kBoth; };
+  if (!std::ranges::all_of(ports, has_both)) TRY(CheckAllUpgraded(session));
+  return ToString(ports, " ");
+}
+
 /// Uses the given MAC address, or if it is empty a random one that is free in the network.
 Result<void> InsertInterface(Session& session, const LockedNetwork& network, Interface& interface,
                              const std::string& mac) {
+  const std::string open_ports = TRY(ColumnFor(session, interface.open_ports));
   for (int attempt = 1;; ++attempt) {
     interface.mac = mac.empty() ? RandomMac() : mac;
     if (network.lan) {
@@ -44,10 +53,10 @@ Result<void> InsertInterface(Session& session, const LockedNetwork& network, Int
     }
     const auto inserted = session.Execute(
         "INSERT INTO interfaces (uuid, network_uuid, instance_uuid, position, mac, ipv4, floating,"
-        " model, state, metadata, updated_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, 'created', '{}',"
-        " UNIX_TIMESTAMP(NOW(6)))",
+        " open_ports, model, state, metadata, updated_at)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
         interface.uuid, interface.network, interface.instance, interface.order, interface.mac,
-        interface.ipv4, interface.floating, interface.model);
+        interface.ipv4, interface.floating, open_ports, interface.model);
     if (inserted) return {};
     if (inserted.error().code != Code::kConflict) return tl::unexpected(inserted.error());
     if (!mac.empty() || attempt == kMacAttempts) {
@@ -90,6 +99,7 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
   if (spec.floating) {
     TRY(CheckFloats(network));
     made.floating = TRY(TakeFloatingAddress(session, made.uuid.value));
+    made.open_ports = spec.open_ports.value_or(AdmittedPorts());
   }
   TRY(InsertInterface(session, network, made, spec.mac));
   return made;
@@ -113,31 +123,28 @@ Result<void> CheckAddressLimit(Session& session, const InstanceId& instance) {
 }
 
 Result<void> SetFloating(Session& session, const InterfaceId& id, const std::string& address,
-                         const std::vector<int>& open_ports = {}, const Sources& from = {}) {
+                         const AdmittedPorts& open_ports = {}, const Sources& from = {}) {
+  const std::string ports = TRY(ColumnFor(session, open_ports));
   TRY(
       session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, floating_from = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      address, fmt::to_string(fmt::join(open_ports, " ")),
-                      fmt::to_string(fmt::join(from, " ")), id));
+                      address, ports, fmt::to_string(fmt::join(from, " ")), id));
   return {};
 }
 
 /// Changes who may connect to which ports of the floating address that `interface` has.
 Result<void> LimitFloating(Session& session, EventStore& events, const Interface& interface,
-                           const std::vector<int>& open_ports, const Sources& from) {
+                           const AdmittedPorts& open_ports, const Sources& from) {
   std::vector<std::string> changes;
   if (open_ports != interface.open_ports) {
-    changes.push_back(
-        fmt::format("open ports of {}: {}", interface.floating,
-                    open_ports.empty() ? "all" : fmt::to_string(fmt::join(open_ports, ", "))));
+    changes.push_back(fmt::format("open ports of {}: {}", interface.floating,
+                                  open_ports.empty() ? "all" : ToString(open_ports, ", ")));
   }
   if (from != interface.floating_from)
     changes.push_back(
         fmt::format("sources of {}: {:.500}", interface.floating, SourcesInWords(from)));
   if (changes.empty()) return {};
   TRY(SetFloating(session, interface.uuid, interface.floating, open_ports, from));
-  if (from != interface.floating_from)
-    TRY(CopySourcesToSnapshots(session, TRY(LockInterface(session, interface.uuid))));
   return events.Add(session, {.object_type = "instance",
                               .object = interface.instance.value,
                               .message = fmt::to_string(fmt::join(changes, "; "))});
@@ -197,7 +204,10 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
   }
   if (spec.floating && interface.floating.empty()) {
     TRY(CheckFloats(network));
-    TRY(SetFloating(session, id, TRY(TakeFloatingAddress(session, id.value))));
+    const std::string address = TRY(TakeFloatingAddress(session, id.value));
+    TRY(SetFloating(session, id, address, spec.open_ports.value_or(AdmittedPorts())));
+  } else if (spec.floating && spec.open_ports && spec.open_ports != interface.open_ports) {
+    TRY(SetFloating(session, id, interface.floating, *spec.open_ports, interface.floating_from));
   } else if (!spec.floating &&
              !TRY(session.Query("SELECT 1 FROM interfaces WHERE uuid = ? AND floats_for_group", id))
                   .empty()) {
@@ -277,6 +287,11 @@ Result<Interface> InterfaceStore::Find(const InterfaceId& id) const {
   return std::move(found.front());
 }
 
+Result<void> InterfaceStore::LockAll(const InstanceId& instance) {
+  TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? FOR UPDATE", instance));
+  return {};
+}
+
 Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec& spec) {
   return database_.Transaction<Interface>([&](Session& session) -> Result<Interface> {
     const auto rows =
@@ -330,7 +345,7 @@ Result<void> InterfaceStore::Plugged(const Interface& interface, const std::stri
 }
 
 Result<void> InterfaceStore::Float(const InterfaceId& id,
-                                   const std::optional<std::vector<int>>& open_ports,
+                                   const std::optional<AdmittedPorts>& open_ports,
                                    const std::optional<Sources>& from,
                                    const std::string& preferred) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
@@ -347,10 +362,8 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
     TRY(CheckAddressLimit(session, interface.instance));
     TRY(CheckFloats(TRY(LockNetwork(session, interface.network))));
     const std::string address = TRY(TakeFloatingAddress(session, id.value, {}, preferred));
-    TRY(SetFloating(session, id, address, open_ports.value_or(std::vector<int>()),
+    TRY(SetFloating(session, id, address, open_ports.value_or(AdmittedPorts()),
                     from.value_or(Sources())));
-    if (from && !from->empty())
-      TRY(CopySourcesToSnapshots(session, TRY(LockInterface(session, id))));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,
                                  .message = fmt::format("interface {} floats as {}", id, address)});

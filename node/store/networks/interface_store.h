@@ -35,6 +35,9 @@ class InterfaceStore {
   Result<std::vector<Interface>> List(const InterfaceFilter& filter) const;
   Result<Interface> Find(const InterfaceId& id) const;  ///< kNotFound
 
+  /// Within Store::Together(), keeps others from changing the interfaces of `instance`.
+  Result<void> LockAll(const InstanceId& instance);
+
   /// Adds an interface to a built instance. It is initial until Plugged(). The errors are those of
   /// MakeInterfaces(), and kNotReady unless the instance is created, kInvalid if it has the maximum
   /// number, kConflict if it has the MAC address already, in another network.
@@ -47,19 +50,19 @@ class InterfaceStore {
   /// `open_ports` and `from`: as in Interface; nothing: as before, or else all. It gets the address
   /// `preferred` if that is free.
   Result<void> Float(const InterfaceId& id,
-                     const std::optional<std::vector<int>>& open_ports = std::nullopt,
+                     const std::optional<AdmittedPorts>& open_ports = std::nullopt,
                      const std::optional<Sources>& from = std::nullopt,
                      const std::string& preferred = {});
   /// Releases the floating address. Idempotent.
   Result<void> Defloat(const InterfaceId& id);
 
-  /// Makes a port of the network's gateway lead to the interface, or changes its sources.
-  /// Idempotent. kConflict if it leads to another port, or if another interface has it: in this
-  /// network, or with `in_cluster` in any. kInvalid if the interface has no address or kMaxPorts,
-  /// or its network no NAT.
+  /// Makes a port of the network's gateway lead to the interface, or changes its sources, or adds a
+  /// protocol. Idempotent. kConflict if it leads to another port, or if another interface has it:
+  /// in this network, or with `in_cluster` in any. kInvalid if the interface has no address or
+  /// kMaxPorts, or its network no NAT.
   Result<void> Publish(const InterfaceId& id, const PortSpec& wanted, bool in_cluster);
   /// Closes it. kNotFound if it does not lead here.
-  Result<void> Unpublish(const InterfaceId& id, int port);
+  Result<void> Unpublish(const InterfaceId& id, int port, Protocol protocol = Protocol::kBoth);
 
  private:
   Database& database_;
@@ -72,16 +75,21 @@ class InterfaceStore {
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
 
-/// The column `published`: "443:8443 80=80 22:22,192.0.2.0/24,2001:db8::/32". A public port has
+/// The column `published`: "443:8443 53=53/udp 22:22,192.0.2.0/24,2001:db8::/32". A public port has
 /// "=". In rows of 0.6.0 with a "|", only the column `published_from` has the sources.
 std::string ToText(const std::vector<PublishedPort>& published);
 std::vector<PublishedPort> ParsePublished(const std::string& text);
 /// The texts of the events.
 std::string PublishedMessage(const PublishedPort& port);
-std::string SourcesMessage(const PublishedPort& port);
+std::string UnpublishedMessage(int port, Protocol protocol);
 
-/// If `published` has `port` with any sources, gives it those of `port`, and returns true.
-bool ChangeSources(std::vector<PublishedPort>& published, const PublishedPort& port);
+/// If a port of `published` forwards like `port`, replaces it, and returns the text of the event.
+std::optional<std::string> ChangeInPlace(std::vector<PublishedPort>& published,
+                                         const PublishedPort& port);
+/// Closes `protocol` of `port` in `published`. kNotFound if it is not open.
+Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol);
+/// Call it before `published` is stored, because 0.6.0 would misread a protocol.
+Result<void> CheckNodesKnowProtocols(Session& session, const std::vector<PublishedPort>& published);
 /// Removes the port that forwards like `port` but is not public. Returns whether there was one.
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port);
 

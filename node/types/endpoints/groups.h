@@ -104,7 +104,7 @@ inline constexpr Endpoint<PortCreate, PortView> kRestrictGroupPort = {
                 "published port keeps the fields that the request omits.",
      .errors = {403, 409}}};
 
-inline constexpr Endpoint<Empty, void> kUnpublishGroupPort = {
+inline constexpr Endpoint<UnpublishRequest, void> kUnpublishGroupPort = {
     {.id = "unpublishGroupPort",
      .method = kDelete,
      .path = "/groups/{ref}/ports/{port}",

@@ -20,7 +20,7 @@ inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishInst
     {.id = "publishInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/ports",
-     .summary = "Publish a port of an instance. It is reachable over TCP and UDP at the floating "
+     .summary = "Publish a port of an instance. It is reachable at the floating "
                 "gateway of its network, or at PUBLISH_ADDRESS if the cluster has one. 409 if the "
                 "port is already published.",
      .errors = {406, 409}}};
@@ -42,7 +42,7 @@ inline constexpr Endpoint<InstancePortCreate, InstancePortView> kRestrictInstanc
                 "published port keeps the fields that the request omits.",
      .errors = {403, 406, 409}}};
 
-inline constexpr Endpoint<Empty, void> kUnpublishInstancePort = {
+inline constexpr Endpoint<UnpublishRequest, void> kUnpublishInstancePort = {
     {.id = "unpublishInstancePort",
      .method = kDelete,
      .path = "/instances/{ref}/ports/{port}",

@@ -34,6 +34,7 @@ ELSEWHERE = {
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
     "test_newcomers": ("instance create --yes",),
     "test_rebuild": ("instance rebuild --yes",),
+    "test_restrictions": ("instance float --from",),
     "test_tags": ("instance delete --yes",),
     "test_retiring": ("node delete --yes",),
     "test_invited": ("namespace invite --link",),
@@ -142,8 +143,9 @@ class Input(SfTest):
         self.sf("network", "create", "front", "10.36.0.0/24")
         self.client.call("POST", "/groups", {"name": "dns", "keep": 0,
                                              "instance": {**BLANK, "network": [{"network_uuid": "front"}]}})
-        self.assertIn("both TCP and UDP", self.run_sf("group", "publish", "dns", "53:5353/udp").stderr)
-        self.assertEqual([{"port": 53, "to": 5353}], self.client.call("GET", "/groups/dns")["published"])
+        self.sf("group", "publish", "dns", "53:5353/udp")
+        self.assertEqual([{"port": 53, "to": 5353, "protocol": "udp"}],
+                         self.client.call("GET", "/groups/dns")["published"])
         self.sf("group", "unpublish", "dns", "53/udp")
 
     def test_a_signature_is_in_no_log_error_or_event(self):

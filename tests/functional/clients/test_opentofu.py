@@ -104,6 +104,7 @@ class OpenTofu(ThreeNodes):
         web = self.here.show("web")
         self.assertEqual((SSH_KEY, user_data(script)), (web["ssh_key"].strip(), web["user_data"]))
         self.assertTrue(web["interfaces"][0]["floating"])
+        self.assertEqual([22, 443], web["interfaces"][0]["open_ports"])
 
         self.edit(first, second)
         self.apply({"web": REPLACE})

@@ -77,7 +77,7 @@ class Apply(ApplyTest):
         lab = copy.deepcopy(LAB)
         lab["networks"][0].update(reach=["Example.com"], dns=[{"name": "db.internal", "value": "10.8.0.8"}])
         lab["instances"][0].update(ports=[{"port": 80}], metadata={"a": "b"},
-                                   network=[{"network_uuid": "front", "float": True}])
+                                   network=[{"network_uuid": "front", "float": True, "open_ports": "all"}])
         lab["groups"][0].update(keep=2, ports=[{"port": 22}])
         self.assertEqual(["change network front: dns, reach", "change instance any: float, metadata, ports",
                           "change group web: keep, ports"], self.apply(lab))

@@ -21,13 +21,13 @@ class Networks(SfTest):
         self.sf("network", "create", "up", "10.7.0.0/24")
         uuid = self.client.create("boat", self.empty, network=[{"network_uuid": "up"}])["uuid"]
         self.client.wait(uuid, "created")
-        address = self.sf("instance", "float", "boat").strip()
+        address = self.sf("instance", "float", "boat", "--ports", "22").strip()
         self.assertEqual(address, self.client.show(uuid)["interfaces"][0]["floating"])
-        self.assertIn("without", self.fails(REFUSED, "instance", "float", "boat"))
+        self.assertRegex(self.sf("instance", "interfaces", "boat"), "(?s)ADMITS.*port 22 from anybody")
         self.sf("instance", "defloat", "boat")
         interface = self.client.show(uuid)["interfaces"][0]
         self.assertIsNone(interface["floating"])
-        self.sf("interface", "float", interface["uuid"])
+        self.sf("interface", "float", interface["uuid"], "--ports", "all")
         self.assertRegex(self.sf("interface", "show", interface["uuid"]), r"(?m)^Floating: +[\d.]+$")
         self.sf("interface", "defloat", interface["uuid"])
         self.assertRegex(self.sf("interface", "show", interface["uuid"]), r"(?m)^Floating: +-$")

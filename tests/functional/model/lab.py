@@ -119,7 +119,7 @@ class Speller:
         return entry
 
     def interface(self, lab, nic, floats):
-        fields = {"float": True} if floats else {}
+        fields = {"float": True, "open_ports": [22, "53/udp"]} if floats else {}
         if nic["host"] and nic["network"] in lab["networks"]:
             fields["address"] = address(lab, nic["network"], nic["host"])
         short = {"name": nic["network"], **fields} if fields else nic["network"]

@@ -273,8 +273,8 @@ class LabHistory:
         for nic, asked in zip(nics, wanted["nics"]):
             self.check(not asked["host"] or nic["ipv4"] == model.address(lab, asked["network"], asked["host"]),
                        "an instance has its fixed address", nic)
-        if old and old["interfaces"] and nics and nics[0]["floating"] and old["interfaces"][0]["floating"]:
-            self.check(nics[0]["open_ports"] == old["interfaces"][0]["open_ports"], "a restriction is never lost", nics)
+        if nics and nics[0]["floating"]:
+            self.check(nics[0]["open_ports"] == [22, "53/udp"], "a floating address has the ports of the file", nics)
 
     def check_deadline(self, lifetime, old, new, began):
         if old and self.applied["instances"][new["name"]]["lifetime"] == lifetime:

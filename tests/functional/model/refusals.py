@@ -214,6 +214,17 @@ def no_member_can_be_taken(call):
         group and group["complete"] and any(map(stays_ready, call.world.members(group))))
 
 
+def bypasses_sources(call):
+    """The owner has, or asks for, both a list of sources and a floating address."""
+    nics = call.world.of("interfaces", call.owner)
+    ports = [port for one in (*nics, *call.world.of("groups", call.owner)) for port in one["published"]]
+    has_list = any(one.get("from") not in (None, "all") for one in (call.body, *nics, *ports))
+    floats = call.verb == "float" or any(nic["floating"] for nic in nics) or any(
+        nic.get("float") for nic in call.interfaces())
+    return has_list and floats and (call.verb in ("float", "restricted-ports", "interfaces") or call.method == "PUT"
+                                    or call.is_("POST /groups/{}"))
+
+
 # Each entry has a cause, the statuses that it allows, and a function that tells whether a call has that cause.
 CAUSES = (
     ("its object is gone", (404,), lambda call: call.key and call.kind in call.world and not call.target),
@@ -250,6 +261,9 @@ CAUSES = (
     ("a name is taken", (409,), name_is_taken),
     ("it needs an address", (400,), lambda call: (call.verb in ("ports", "float") and has_no_address(call))
      or group_needs_address(call)),
+    ("its sources need ports", (400,), lambda call: call.verb == "float" and call.body["ports"] == "all"
+     and (call.body["from"] or (call.target or {}).get("from") or "all") != "all"),
+    ("a floating address would bypass a list", (409,), bypasses_sources),
     ("the key does not exist", (404,), key_is_missing),
     ("no member is ready", (503,), no_member_can_be_taken),
     ("the group has no earlier request", (409,), lambda call: call.verb == "undo"),

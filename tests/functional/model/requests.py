@@ -27,8 +27,9 @@ FIELDS = {
                    [{"base": "sf://upload/OWNER/disk"}], [{"base": "sf://upload/OWNER/hostile"}]),
     "network": one_of([{"network_uuid": "FRONT"}], [{"network_uuid": "BACK"}], [],
                       *([{"network_uuid": "FRONT", **more}] for more in (
-                          {"model": "e1000"}, {"address": "10.1.0.20"}, {"address": "10.1.0.21"}, {"float": True},
-                          {"address": None}, {"macaddress": "02:00:00:00:00:07"}))),
+                          {"model": "e1000"}, {"address": "10.1.0.20"}, {"address": "10.1.0.21"},
+                          {"float": True, "open_ports": [22]}, {"address": None},
+                          {"macaddress": "02:00:00:00:00:07"}))),
     "cpus": one_of(1, 2, 3, TOO_MANY_CPUS),
     "memory": one_of(64, 80),
     "delete_after": one_of(None, 3600),

@@ -235,7 +235,7 @@ class AllSteps(GroupSteps):
                                                "ipv4": wanted.get("address", ANY),
                                                "model": wanted.get("model", "virtio")}}
 
-    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat", ports=one_of("all", [22], None),
+    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat", ports=one_of("all", [22, "53/udp"], None),
           sources=one_of(None, "all", OFFICE))
     def float(self, ports, sources):
         nic = self.pick("interfaces")

@@ -106,6 +106,13 @@ class PacketTest(DualStack):
         self.nics[name]["floating"] = self.sf("instance", "float", name, *flags).strip()
         return self.nics[name]["floating"]
 
+    def limit_all_ports(self, name: str, sources: str) -> str:
+        """Gives a guest an address as only 0.6.0 made them: with sources, and all ports open."""
+        self.float(name, "--ports", "all")
+        self.bed.sql(self.database, "UPDATE interfaces SET floating_from = '192.0.2.1/32', version = version + 1"
+                                    f" WHERE uuid = '{self.nics[name]['uuid']}'")
+        return self.float(name, "--from", sources)
+
     def build(self) -> None:
         self.jobs = self.network("jobs", isolated=True)
         self.plain = self.network("plain")
@@ -115,9 +122,9 @@ class PacketTest(DualStack):
         self.add_group(self.plain)
 
         jobs_gateway = self.jobs["floating_gateway"]
-        near = self.float("near", "--from", f"{OFFICE},{jobs_gateway}")
+        near = self.limit_all_ports("near", f"{OFFICE},{jobs_gateway}")
         self.float("far2", "--ports", "9", "--from", f"{OFFICE},{jobs_gateway}")
-        friend = self.float("friend")
+        friend = self.float("friend", "--ports", "all")
         self.sf("network", "reach", "jobs", f"internet,{MIRROR},{near}")
         private = f"{self.plain['netblock']},{self.plain['netblock6']},{self.jobs['netblock6']}"
         nodes6 = ",".join(self.addresses)
@@ -318,7 +325,7 @@ class AcrossTwoNodes(PacketTest):
     def test_a_tenant_narrows_the_internet_but_opens_no_floating_address(self) -> None:
         self.add_guests(self.network("narrow"), "tenant")
         self.add_guests(self.network("other"), "other2")
-        floating = self.float("other2")
+        floating = self.float("other2", "--ports", "9")
         self.addCleanup(self.sf, "namespace", "reach", "system", "all")
         self.sf("namespace", "reach", "system", f"internet,{MIRROR}")
         self.sf("network", "reach", "narrow", f"8.0.0.0/5,{OFFICE},{FLOATING_NETWORK}")
@@ -328,6 +335,32 @@ class AcrossTwoNodes(PacketTest):
                     Row("tenant", "private", "outside", IS_STOPPED, to(BMC)),
                     Row("tenant", "floating", "other2", IS_STOPPED, to(floating)),
                     Row("outside", "floating", "other2", ARRIVES, to(floating))], is_settled=False)
+
+    def test_a_port_opens_only_the_protocol_that_it_names(self) -> None:
+        gateway = self.network("front")["floating_gateway"]
+        self.add_guests(self.client.call("GET", "/networks/front"), "box")
+        floating = self.float("box", "--ports", "7/tcp,8/udp,9", "--from", OFFICE)
+        self.sf("instance", "publish", "box", f"{PUBLISHED}/tcp", "--from", OFFICE)
+        self.sf("instance", "publish", "box", f"{PUBLIC}/udp", "--public")
+        for protocol in ("tcp", "udp"):
+            self.sf("instance", "publish", "box", f"{FOR_ALL}/{protocol}", "--public")
+        node, node6 = self.bed.address("h2"), address_of("h2")
+
+        def rows(of_last_port: str) -> list[Row]:
+            ways = ((floating, 7, "tcp"), (floating, 8, "udp"), (floating, 9, "tcp udp"),
+                    (gateway, PUBLISHED, "tcp"), (self.publish_address, PUBLISHED, "tcp"),
+                    *((address, port, protocols) for address in (gateway, node, node6)
+                      for port, protocols in ((PUBLIC, "udp"), (FOR_ALL, of_last_port))))
+            # The fixed source port keeps the datagrams of all rounds in one flow.
+            return [Row("outside", sent, "box", kind in protocols, (sent,))
+                    for address, port, protocols in ways for kind, source_port in (("tcp", ""), ("udp", ",4000"))
+                    for sent in [f"{kind},{OFFICE6 if ':' in address else OFFICE},{address},{port}{source_port}"]]
+
+        self.check(rows("tcp udp"), is_settled=False)
+        self.sf("instance", "unpublish", "box", f"{FOR_ALL}/udp")
+        self.sf("instance", "publish", "box", str(OF_GROUP))  # It works only when the gateway has all changes.
+        self.check([*rows("tcp"), Row("outside", "the last change", "box", ARRIVES, to(gateway, OF_GROUP))],
+                   is_settled=False)
 
     def test_three_tiers(self) -> None:
         lab = yaml.safe_load(manual.examples("Three tiers")[0].replace("203.0.113.0/24", OFFICE))
@@ -401,7 +434,8 @@ class WithoutMasquerading(PacketTest):
     def test_datagrams_of_the_guest_do_not_let_a_removed_client_back_in(self) -> None:
         """The guests send first in each round, so a new gateway takes each flow for one of theirs."""
         self.add_guests(self.network("front"), "whole", "partly")
-        whole, partly = self.float("whole", "--from", f"{OFFICE},{STRANGER}"), self.float("partly", "--ports", "22")
+        whole = self.limit_all_ports("whole", f"{OFFICE},{STRANGER}")
+        partly = self.float("partly", "--ports", "22")
         self.sf("instance", "publish", "partly", str(PUBLISHED), "--from", OFFICE)
 
         def flows(client: str, arrives: bool) -> list[Row]:

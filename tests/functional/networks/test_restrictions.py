@@ -3,12 +3,13 @@
 test_isolation sends the packets."""
 
 import json
+import re
 from typing import Any
 
 import yaml
 
-from support.cluster import slow
-from support.sf_program import REFUSED, USAGE, SfTest
+from support.cluster import wait_for
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
 OFFICE, HOME = "203.0.113.0/24", "198.51.100.7/32"
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
@@ -64,8 +65,7 @@ class Restrictions(SfTest):
         self.assertIn("restricted-ports",
                       self.client.refused(400, "POST", "/instances/box/ports", {"port": 80, "from": [OFFICE]}))
 
-        self.warns("anybody can reach port 8443 at the floating address", "instance", "float", "box")
-        self.sf("instance", "float", "box", "--from", OFFICE)
+        self.sf("instance", "float", "box", "--ports", "8443", "--from", OFFICE)
         self.sf("instance", "float", "box", "--ports", "22")
         self.assertEqual({443: [HOME, OFFICE], "floating": [OFFICE]}, self.sources())
         self.warns("overlaps the floating network", "instance", "publish", "box", "443", "--from", "0.0.0.0/0")
@@ -78,11 +78,109 @@ class Restrictions(SfTest):
         self.sf("instance", "publish", "box", "443", "--from", OFFICE)
         self.warns("anybody can reach port 443 at the published port 8443", "instance", "publish", "box", "8443:443")
         self.sf("instance", "unpublish", "box", "8443")
-        self.client.call("POST", "/instances/box/interfaces", {"network": {"network_uuid": "front", "float": True}})
-        self.warns("has another floating address", "instance", "float", "box", "--from", OFFICE)
+
+    def test_a_list_that_would_not_hold_is_refused(self) -> None:
+        self.box(float=True, open_ports=[22, "443/udp"])
+        self.sf("instance", "publish", "box", "4443:443/tcp", "--from", OFFICE)
+        before, = self.client.show("box")["interfaces"]
+        at_address, at_ports = f"/interfaces/{before['uuid']}/float", "/instances/box/restricted-ports"
+        nic = {"network_uuid": "front", "float": True, "open_ports": [22]}
+        whole = {**BLANK, "name": "box", "network": [nic], "ports": [{"port": 2222, "to": 22, "from": OFFICE}]}
+        for method, path, request in (
+                ("POST", at_ports, whole["ports"][0]),
+                ("POST", at_address, {"ports": "all"}),
+                ("POST", at_address, {"ports": [443], "from": "0.0.0.0/0"}),
+                ("POST", "/instances/box/interfaces", {"network": {**nic, "from": OFFICE}}),
+                ("POST", "/instances/box/interfaces", {"network": {"network_uuid": "front", "float": True}}),
+                ("PUT", "/instances/box", whole),
+                ("POST", "/instances", {**whole, "name": "other"}),
+                ("POST", "/groups", {"name": "web", "instance": {**BLANK, "network": [nic]}, "ports": whole["ports"]})):
+            self.assertIn("a floating address opens it to anybody", self.client.refused(409, method, path, request))
+        self.assertIn("needs its ports", self.client.refused(400, "POST", at_address, {"ports": "all", "from": OFFICE}))
+        self.assertEqual([before], self.client.call("GET", "/networks/front/interfaces"))
+
+    def test_a_new_floating_address_needs_its_ports(self) -> None:
+        self.box()
+        self.client.take_named_snapshot("box", "first")
+        before = self.client.show("box")["interfaces"]
+        for line in ("instance float box", f"instance float box --from {OFFICE}", f"interface float {before[0]['uuid']}",
+                     "instance add-interface box -f front", "instance create new 1 128 -d 1 -f front",
+                     "instance create new 1 128 -d 1 -N network_uuid=front,float=true",
+                     "instance create new --snapshot box/first -f front", "group create web 1 128 -d 1 -f front"):
+            self.assertRegex(self.fails(USAGE, *line.split()), "--ports is missing.*22,443.* all ", line)
+        nic = {"network_uuid": "front", "float": True}
+        snapshot, = self.client.call("GET", "/named-snapshots")
+        for method, path, request in (
+                ("POST", "/instances", {"name": "new", "image": self.empty, "network": [nic]}),
+                ("PUT", "/instances/box", {**BLANK, "name": "box", "network": [nic]}),
+                ("POST", f"/named-snapshots/{snapshot['artifact_uuid']}/clone", {"name": "new", "network": [nic]}),
+                ("POST", "/groups", {"name": "web", "instance": {**BLANK, "network": [nic]}}),
+                ("POST", f"/interfaces/{before[0]['uuid']}/float", {"from": OFFICE})):
+            self.assertRegex(self.client.refused(400, method, path, request), "ports is missing.*22,443.* all ")
+        lab = {"name": "lab", "networks": ["back"], "instances": [{**BLANK, "name": "new", "network": [nic]}]}
+        self.assertRegex(self.run_sf("apply", "-", stdin=json.dumps(lab)).stderr, "open_ports is missing.*22,443")
+        self.assertEqual((before, ["front"]), (self.client.call("GET", "/networks/front/interfaces"),
+                                               [one["name"] for one in self.client.call("GET", "/networks")]))
+
+        self.client.call("POST", f"/interfaces/{before[0]['uuid']}/float")  # The original's request opens all.
+        self.assertRegex(self.typed("instance", "list")[1], r"\d: all ports from anybody\)")
+        self.sf("instance", "float", "box", "--ports", "22,53/udp", "--from", OFFICE)
+        self.assertIn(f"ports 22,53/udp from {OFFICE}", self.sf("instance", "show", "box"))
+
+    def test_a_lab_of_an_earlier_release_keeps_its_addresses_and_lists(self) -> None:
+        def lab(sources: str, **ports: Any) -> dict:
+            nic = {"name": "front", "float": True}
+            return {"name": "lab", "networks": ["front"],
+                    "instances": [{**BLANK, "name": "box", "networks": [{**nic, **ports, "from": sources}]},
+                                  {**BLANK, "name": "wide", "networks": [{**nic, **ports}],
+                                   "ports": [{"port": 443, "from": sources}]}],
+                    "groups": [{"name": "web", "keep": 0, "instance": {**BLANK, "networks": [{**nic, **ports}]}}]}
+
+        self.apply(lab(OFFICE, open_ports=[22]))
+        self.bed.sql(self.node.database, (
+            "UPDATE interfaces f JOIN instances i ON i.uuid = f.instance_uuid SET open_ports = '',"
+            f" f.version = f.version + 1 WHERE i.namespace = '{self.client.namespace}';"
+            "UPDATE instance_groups SET wanted = JSON_REMOVE(wanted, '$.network[0].open_ports'), version = version + 1"
+            f" WHERE namespace = '{self.client.namespace}'"))
+        wait_for(lambda: self.client.show("box")["interfaces"][0]["open_ports"] is None, 10, "the node has the rows")
+        self.assertEqual([NOTHING] * 2, [self.apply(lab(OFFICE)), self.apply(self.sf("export"))])
+        self.warns("a floating address opens it to anybody", "apply", "-", stdin=json.dumps(lab(HOME)))
+        self.run_sf("--async", "block", "instance", "rebuild", "box", "--yes").check_returncode()
+        self.assertEqual({"floating": [HOME]}, self.sources())
+
+    def test_the_members_of_a_group_get_its_open_ports_and_an_undo_opens_no_more(self) -> None:
+        def open_ports() -> list[int] | None:
+            return self.client.show("web-1")["interfaces"][0]["open_ports"]
+
+        self.sf("network", "create", "front")
+        self.sf(*"group create web 1 128 -d 1 --keep 1 -f front --ports 22,80".split())
+        self.assertEqual([22, 80], open_ports())
+        self.sf(*"group set web -f front --ports 22".split())
+        self.assertEqual([22], open_ports())
+        self.warns("does not change what is open", "group", "undo", "web")
+        self.assertEqual([22], open_ports())
+
+    def test_tcp_and_udp_share_the_settings_of_a_port(self) -> None:
+        def published() -> list[dict]:
+            return self.client.show("box")["interfaces"][0]["published"]
+
+        def lab(*ports: str) -> dict:
+            return {"name": "lab", "networks": ["front"],
+                    "instances": [{**BLANK, "name": "box", "networks": ["front"], "ports": ports}]}
+
+        self.apply(lab("53/tcp", "53/udp"))
+        self.assertIn("ports: 53 -> 53/udp", self.apply(lab("53/udp")))
+        self.assertEqual(NOTHING, self.apply(self.sf("export")))
+        self.sf("instance", "publish", "box", "53", "--from", OFFICE)
+        self.assertEqual([{"port": 53, "to": 53, "from": [OFFICE], "protocol": "udp"}], published())
+        self.assertIn("TCP and UDP share them",
+                      self.fails(REFUSED, "instance", "publish", "box", "53/tcp", "--from", "all"))
+        self.fails(NOT_FOUND, "instance", "unpublish", "box", "53/tcp")
+        self.sf("instance", "publish", "box", "53/tcp")
+        self.assertEqual([{"port": 53, "to": 53, "from": [OFFICE]}], published())
 
     def test_sources_outlast_a_rebuild_a_restore_an_undo_and_a_deletion(self) -> None:
-        self.box(float=True)
+        self.box(float=True, open_ports=[22])
         self.sf("instance", "publish", "box", "443")
         self.client.take_named_snapshot("box", "open")
         self.sf("instance", "float", "box", "--from", HOME)
@@ -96,8 +194,8 @@ class Restrictions(SfTest):
     def test_a_file_that_omits_them_lifts_nothing(self) -> None:
         def lab(network: dict, nic: dict, port: dict) -> dict:
             return {"name": "lab", "networks": [{"name": "front", "netblock": "10.1.0.0/24", **network}],
-                    "instances": [{**BLANK, "name": "box", "networks": [{"name": "front", "float": True, **nic}],
-                                   "ports": [{"port": 443, **port}]}],
+                    "instances": [{**BLANK, "name": "box", "ports": [{"port": 443, **port}],
+                                   "networks": [{"name": "front", "float": True, "open_ports": [22], **nic}]}],
                     "groups": [{"name": "web", "keep": 0, "instance": {**BLANK, "networks": ["front"]},
                                 "ports": [{"port": 80, **port}]}]}
 
@@ -141,28 +239,44 @@ class Restrictions(SfTest):
         self.assertEqual({443: [OFFICE]}, self.sources())
         self.apply(lab("groups", "web", **{"from": "all"}))
 
-    @slow
-    def test_an_undo_that_brings_back_an_interface_keeps_the_present_sources(self) -> None:
-        def lab(network: str, sources: str) -> dict:
+    def test_an_undo_that_brings_back_an_interface_opens_only_what_is_open(self) -> None:
+        def lab(network: str, sources: str, ports: list[int]) -> dict:
             return {"name": "lab", "networks": [{"name": "front"}, {"name": "back"}], "instances": [
-                {**BLANK, "name": "box", "networks": [{"name": network, "float": True, "from": sources}],
-                 "ports": [{"port": 443, "from": sources}]}]}
+                {**BLANK, "name": "box", "ports": [{"port": port, "from": sources} for port in ports],
+                 "networks": [{"name": network, "float": True, "open_ports": ports, "from": sources}]}]}
 
-        self.apply(lab("front", f"{OFFICE},{HOME}"))
+        self.apply(lab("front", f"{OFFICE},{HOME}", [80, 443]))
         before, = self.client.show("box")["interfaces"]
-        self.apply(lab("back", OFFICE))
-        self.run_sf("--async", "block", "instance", "rebuild", "box", "--undo", "--yes").check_returncode()
-        self.assertEqual(before["macaddr"], self.client.show("box")["interfaces"][0]["macaddr"])
+        self.apply(lab("back", OFFICE, [443]))
+        self.warns(f"sf instance publish box 80 --from {HOME},{OFFICE}",
+                   "--async", "block", "instance", "rebuild", "box", "--undo", "--yes")
+        nic, = self.client.show("box")["interfaces"]
+        self.assertEqual((before["macaddr"], [443]), (nic["macaddr"], nic["open_ports"]))
         self.assertEqual({443: [OFFICE], "floating": [OFFICE]}, self.sources())
 
-    @slow
-    def test_a_restore_after_a_deletion_opens_no_way_around_a_list(self) -> None:
+    def test_a_restore_after_a_deletion_opens_what_was_open_last_or_nothing(self) -> None:
+        def ways_in() -> tuple:
+            nic, = self.client.show("box")["interfaces"]
+            return bool(nic["floating"]), nic["open_ports"], nic["published"]
+
         self.box(float=True)
+        self.sf("instance", "publish", "box", "80")
         self.sf("instance", "publish", "box", "8443:443")
         self.client.take_named_snapshot("box", "open")
-        self.sf("instance", "defloat", "box")
-        self.sf("instance", "unpublish", "box", "8443")
-        self.sf("instance", "publish", "box", "443", "--from", OFFICE)
-        for step in ("delete box", "restore box open"):
-            self.run_sf("--async", "block", "instance", *step.split()).check_returncode()
-        self.assertEqual({443: [OFFICE]}, self.sources())
+        self.sf("instance", "float", "box", "--ports", "22")
+        self.sf("instance", "unpublish", "box", "80")
+        self.sf("instance", "unpublish", "box", "8443/udp")
+        last = (True, [22], [{"port": 8443, "to": 443, "protocol": "tcp"}])
+        self.sf("--async", "block", "instance", "delete", "box")
+        self.run_sf("--async", "block", "instance", "restore", "box", "open").check_returncode()
+        self.assertEqual(last, ways_in())
+
+        # An earlier release did not record the last ports at a deletion.
+        self.sf("--async", "block", "instance", "delete", "box")
+        self.bed.sql(self.node.database, "UPDATE named_snapshots SET instance_record ="
+                                         " JSON_REMOVE(instance_record, '$.has_last_ways_in') WHERE name = 'open'")
+        said = self.run_sf("--async", "block", "instance", "restore", "box", "open").stderr
+        self.assertEqual((False, None, []), ways_in())
+        for command in re.findall(r"(?m): sf (instance .*)$", said):
+            self.sf(*command.split())
+        self.assertEqual(last, ways_in())

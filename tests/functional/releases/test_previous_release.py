@@ -66,7 +66,8 @@ class PreviousRelease(OldCluster):
         image = cluster().images.offer("/previous/image", disk_images.qcow2())
         lab = json.dumps({
             "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}],
-            "instances": [{**BLANK, "name": "box", "disk": [{"base": image}], "ports": [80, RESTRICTED]}],
+            "instances": [{**BLANK, "name": "box", "disk": [{"base": image}], "ports": [80, RESTRICTED],
+                           "network": [{"network_uuid": "front", "float": True, "from": [OFFICE]}]}],
             "groups": [{"name": "web", "instance": BLANK, "ports": [{**RESTRICTED, "port": 2222}]}]})
         self.old_sf("apply", "-", stdin=lab)
         self.assertEqual(0, self.node.tool("backup", "/srv/previous.backup").returncode)
@@ -83,6 +84,9 @@ class PreviousRelease(OldCluster):
         self.sf("group", "publish", "web", "8443", "--from", OFFICE, **both)
         self.old_sf("instance", "publish", "box", "444", "--from", OFFICE)
         self.sf("instance", "unpublish", "box", "22", **both)
+        for words in (("instance", "publish", "box", "53/udp"), ("group", "publish", "web", "54/udp"),
+                      ("instance", "float", "box", "--ports", "53/udp")):
+            self.assertIn("must wait for the upgrade", self.fails(REFUSED, *words, **both))
         sources = {80: [], **dict.fromkeys((443, 444, 2222, 8443), [OFFICE])}
         self.expect_sources(sources)
 

@@ -103,13 +103,16 @@ TEST_CASE("Verb: a disk has a size, a base, or both") {
 }
 
 TEST_CASE("Verb: networks are in the order --floated, --network, --networkspec") {
-  const json networks =
-      Instance({{"network", {"front@10.0.0.20"}},
-                {"floated", {"back"}},
-                {"networkspec", {"network_uuid=dmz,float=True,model=e1000"}}})["network"];
-  CHECK(networks == json{{{"network_uuid", "back"}, {"float", true}},
-                         {{"network_uuid", "front"}, {"address", "10.0.0.20"}},
-                         {{"network_uuid", "dmz"}, {"float", true}, {"model", "e1000"}}});
+  const json networks = Instance(
+      {{"network", {"front@10.0.0.20"}},
+       {"floated", {"back"}},
+       {"ports", {"22,53/udp"}},
+       {"networkspec", {"network_uuid=dmz,float=True,open_ports=all,model=e1000"}}})["network"];
+  CHECK(
+      networks ==
+      json{{{"network_uuid", "back"}, {"float", true}, {"open_ports", {22, "53/udp"}}},
+           {{"network_uuid", "front"}, {"address", "10.0.0.20"}},
+           {{"network_uuid", "dmz"}, {"float", true}, {"open_ports", "all"}, {"model", "e1000"}}});
 }
 
 TEST_CASE("Verb: the address in a network may follow a colon") {

@@ -37,7 +37,7 @@ Instance Running() {
   nic.mac = "02:00:00:00:00:07";
   nic.model = "virtio";
   nic.floating = "192.0.2.7";
-  nic.open_ports = {22};
+  nic.open_ports = {{.port = 22}};
   return AsRequested(instance);
 }
 

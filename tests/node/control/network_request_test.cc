@@ -175,6 +175,12 @@ TEST_CASE("ParseInterfaceSpecs: each error names the entry and the field") {
       Bad{{{"network_uuid", "a"}, {"macaddress", "00:00:00:00:00:00"}}, "network[0].macaddress"},
       Bad{{{"network_uuid", "a"}, {"macaddress", "02:00:00:00:00:0'"}}, "network[0].macaddress"},
       Bad{{{"network_uuid", "a"}, {"model", "'/><x"}}, "network[0].model"},
+      Bad{{{"network_uuid", "a"}, {"float", true}, {"open_ports", {22, 70000}}},
+          "network[0].open_ports"},
+      Bad{{{"network_uuid", "a"}, {"float", true}, {"open_ports", "22,all"}},
+          "network[0].open_ports"},
+      Bad{{{"network_uuid", "a"}, {"float", true}, {"open_ports", "22/sctp"}},
+          "network[0].open_ports"},
       Bad{{{"network_uuid", "a"}, {"float", "perhaps"}}, "network[0].float"},
       Bad{{{"network_uuid", "a"}, {"float", true}, {"address", nullptr}}, "network[0].float"});
   CAPTURE(bad.entry);
@@ -215,11 +221,11 @@ TEST_CASE("View: an interface has the fields that sf-client reads, null if unset
   CHECK(ToApi(View(interface)) == expected);
   interface.ipv4 = "10.0.0.20";
   interface.floating = "192.168.20.3";
-  interface.open_ports = {22, 443};
+  interface.open_ports = {{.port = 22}, {443, Protocol::kTcp}};
   interface.published = {{80, 8080}};
   expected["ipv4"] = "10.0.0.20";
   expected["floating"] = "192.168.20.3";
-  expected["open_ports"] = {22, 443};
+  expected["open_ports"] = {22, "443/tcp"};
   expected["published"] = {{{"port", 80}, {"to", 8080}}};
   CHECK(ToApi(View(interface)) == expected);
 }

@@ -33,7 +33,7 @@ TEST_CASE("Wanted networks: the description has the data of the rows") {
   front.dns_records = {{"db.internal", Ip("10.1.0.99")}};
   store::Guest web = Guest("front", "web", "02:00:00:00:00:01", "10.1.0.10");
   web.floating = "192.168.20.6";
-  web.open_ports = {22};
+  web.open_ports = {{.port = 22}};
   web.published = {{443, 8443}};
   const auto [networks, faults] =
       Describe({front, Row("back", 6), Row("floating", 0)}, {web}, {Ip("192.0.2.1")}, 1450);
@@ -46,7 +46,7 @@ TEST_CASE("Wanted networks: the description has the data of the rows") {
   const net::WantedNetwork& wanted = networks[1];
   CHECK(wanted.hosts == std::vector<net::DhcpHost>{{"02:00:00:00:00:01", Ip("10.1.0.10"), "web"}});
   CHECK(wanted.floating ==
-        std::vector<net::FloatingAddress>{{Ip("192.168.20.6"), Ip("10.1.0.10"), {22}}});
+        std::vector<net::FloatingAddress>{{Ip("192.168.20.6"), Ip("10.1.0.10"), {{.port = 22}}}});
   CHECK(wanted.published == std::vector<net::PublishedPort>{{443, Ip("10.1.0.10"), 8443}});
   CHECK(wanted.records == std::vector<net::DnsRecord>{{"db.internal", Ip("10.1.0.99")}});
   CHECK(wanted.dns_servers == std::vector{Ip("192.0.2.1")});

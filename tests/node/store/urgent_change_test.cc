@@ -51,7 +51,7 @@ TEST_CASE_METHOD(PictureChange, "IsUrgentChange: whatever closes or stops someth
   SECTION("unpublish") { Edit(site).interfaces[0].published.clear(); }
   SECTION("limit a port") { Edit(site).interfaces[0].published[0].from = office; }
   SECTION("defloat") { Edit(site).interfaces[0].floating.clear(); }
-  SECTION("limit the ports of an address") { Edit(site).interfaces[0].open_ports = {22}; }
+  SECTION("limit the ports of an address") { Edit(site).interfaces[0].open_ports = {{.port = 22}}; }
   SECTION("limit the sources of an address") { Edit(site).interfaces[0].floating_from = office; }
   SECTION("limit the port of a group") { after.groups[0].published[0].from = office; }
   SECTION("delete a group") { after.groups.clear(); }

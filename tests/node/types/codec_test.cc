@@ -32,9 +32,8 @@ TEST_CASE("ReadRequest: an error names the field that is at fault") {
               "disk[1].size is not a whole number"},
       Mistake{R"({"name": "a", "configdrive": "floppy"})", "configdrive",
               "configdrive must be openstack-disk or none"},
-      Mistake{R"({"name": "a", "network": [{"network_uuid": "n", "open_ports": [22, 70000]}]})",
-              "network[0].open_ports[1]",
-              "network[0].open_ports[1] is 70000, but must be between 1 and 65535"});
+      Mistake{R"({"name": "a", "ports": [{"port": 22}, {"port": 70000}]})", "ports[1].port",
+              "ports[1].port is 70000, but must be between 1 and 65535"});
   const auto request = ReadRequest<InstanceCreate>(json::parse(mistake.body));
   REQUIRE_FALSE(request);
   CHECK(ErrorBody(400, request.error()) == json({{"error", mistake.message},

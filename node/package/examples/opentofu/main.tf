@@ -22,14 +22,15 @@ variable "netblock" {
 }
 
 variable "instances" {
-  description = "The instances by name. memory is in MB, user_data is plain text, and float adds a floating address."
+  description = "The instances by name. memory is in MB, user_data is plain text, and float adds a floating address, which needs open_ports."
   type = map(object({
-    image     = string
-    cpus      = optional(number)
-    memory    = optional(number)
-    ssh_key   = optional(string)
-    user_data = optional(string)
-    float     = optional(bool, false)
+    image      = string
+    cpus       = optional(number)
+    memory     = optional(number)
+    ssh_key    = optional(string)
+    user_data  = optional(string)
+    float      = optional(bool, false)
+    open_ports = optional(list(string))
   }))
 }
 
@@ -47,7 +48,10 @@ resource "terraform_data" "instance" {
     memory    = each.value.memory
     ssh_key   = each.value.ssh_key
     user_data = each.value.user_data == null ? null : base64encode(each.value.user_data)
-    network   = [{ network_uuid = restapi_object.network.id, float = each.value.float }]
+    network = [merge(
+      { network_uuid = restapi_object.network.id, float = each.value.float },
+      { for field, ports in { open_ports = each.value.open_ports } : field => ports if ports != null }
+    )]
   }
 }
 

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/networks/ways_in.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "node/control/groups/group_members.h"
+#include "node/model/network.h"
+#include "node/types/error.h"
+
+namespace sf::control {
+namespace {
+
+using Interfaces = std::vector<InterfaceSpec>;
+
+void WarnOnce(std::string warning, std::vector<std::string>& warnings) {
+  if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
+}
+
+/// Floating addresses pass from one tenant to another.
+void WarnOfFloatingSources(const Context& context, const Sources& sources,
+                           std::vector<std::string>& warnings) {
+  const auto rows = context.rows.Last();
+  const auto floating = rows->networks.find(kFloatingNetwork);
+  if (floating == rows->networks.end()) return;
+  const Netblock& pool = floating->second->netblock;
+  const auto overlapping = std::ranges::find_if(sources, [&pool](const std::string& source) {
+    const auto block = Netblock::Parse(source);
+    return block && block->Overlaps(pool);
+  });
+  if (overlapping == sources.end()) return;
+  WarnOnce(fmt::format("the source {} overlaps the floating network {}, so it may admit guests of "
+                       "other namespaces",
+                       *overlapping, ToString(pool)),
+           warnings);
+}
+
+bool IsRestricted(const std::optional<Sources>& from) { return from && !from->empty(); }
+
+bool AdmitsAnybody(const std::optional<Sources>& from) {
+  return !IsRestricted(from) || std::ranges::count(*from, "0.0.0.0/0") > 0;
+}
+
+AdmittedPorts OpenPortsOf(const InterfaceSpec& nic) {
+  return nic.open_ports.value_or(AdmittedPorts());
+}
+
+bool HasAllPorts(const InterfaceSpec& nic) { return nic.floating && OpenPortsOf(nic).empty(); }
+
+/// The gateway cannot tell the clients of such an address from the servers that its guest calls.
+bool HasSourcesForAllPorts(const InterfaceSpec& nic) {
+  return HasAllPorts(nic) && IsRestricted(nic.floating_from);
+}
+
+OpenPort TargetOf(const PortSpec& port) {
+  return {static_cast<std::uint16_t>(port.to), port.protocol};
+}
+
+/// Returns the ports of the guest that have a list of sources on some way in.
+std::set<OpenPort> RestrictedPorts(const Interfaces& interfaces) {
+  std::set<OpenPort> ports;
+  for (const InterfaceSpec& nic : interfaces) {
+    for (const OpenPort& port : OpenPortsOf(nic)) {
+      if (!AdmitsAnybody(nic.floating_from)) ports.insert(port);
+    }
+    for (const PortSpec& port : nic.published) {
+      if (!AdmitsAnybody(port.from)) ports.insert(TargetOf(port));
+    }
+  }
+  return ports;
+}
+
+/// Returns those of them that anybody reaches at a floating address.
+std::set<int> BypassedPorts(const Interfaces& interfaces) {
+  std::set<int> bypassed;
+  const std::set<OpenPort> restricted = RestrictedPorts(interfaces);
+  const bool restricts_all = std::ranges::any_of(interfaces, [](const InterfaceSpec& nic) {
+    return HasAllPorts(nic) && !AdmitsAnybody(nic.floating_from);
+  });
+  for (const InterfaceSpec& nic : interfaces) {
+    if (!nic.floating || !AdmitsAnybody(nic.floating_from)) continue;
+    for (const OpenPort& port : restricted) {
+      if (LetsIn(OpenPortsOf(nic), port)) bypassed.insert(port.port);
+    }
+    for (const OpenPort& port : restricts_all ? OpenPortsOf(nic) : AdmittedPorts())
+      bypassed.insert(port.port);
+  }
+  return bypassed;
+}
+
+std::string BypassInWords(int port) {
+  return fmt::format(
+      "port {} of the guest is limited to some sources, but a floating address opens it to "
+      "anybody; limit the ports or sources of that address, or release it",
+      port);
+}
+
+/// No rule depends on the interface that has a published port, so those of a group get their own.
+Interfaces WithPortsOf(const Group& group, Interfaces interfaces) {
+  InterfaceSpec& shared = interfaces.emplace_back();
+  for (const PublishedPort& port : group.published) shared.published.push_back(SpecOf(port));
+  return interfaces;
+}
+
+Interfaces SpecsOf(const std::vector<Interface>& interfaces) {
+  Interfaces specs;
+  for (const Interface& nic : interfaces) specs.push_back(SpecOf(nic));
+  return specs;
+}
+
+Interfaces RequestedBy(const Group& group) {
+  if (group.uuid.empty()) return {};
+  return ParseMember(group, group.wanted).value_or(Instance()).spec.interfaces;
+}
+
+Result<Interfaces> StoredWaysIn(const Context& context, const InstanceId& id) {
+  const Instance instance = TRY(context.store.instances.Find(id));
+  Interfaces specs = SpecsOf(instance.interfaces);
+  if (instance.member.group.empty()) return specs;
+  return WithPortsOf(TRY(context.store.groups.Find(instance.member.group)), std::move(specs));
+}
+
+/// Warns if anybody reaches the target of the restricted `port` at another published port.
+void WarnOfOpenTwin(const PortSpec& port, const Interfaces& interfaces,
+                    std::vector<std::string>& warnings) {
+  for (const InterfaceSpec& nic : interfaces) {
+    for (const PortSpec& other : nic.published) {
+      if (IsRestricted(other.from) || !LetsIn({TargetOf(other)}, TargetOf(port))) continue;
+      WarnOnce(fmt::format("port {} admits only some sources, but anybody can reach port {} at the "
+                           "published port {}; limit that too, or remove it",
+                           port.port, port.to, other.port),
+               warnings);
+    }
+  }
+}
+
+}  // namespace
+
+Result<void> CheckNamesPorts(const Interfaces& wanted) {
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    if (wanted[i].floating && !wanted[i].open_ports)
+      return PortsAreMissing(fmt::format("network[{}].open_ports", i));
+  }
+  return {};
+}
+
+Result<void> CheckSourcesHold(const Interfaces& before, const Interfaces& after) {
+  if (std::ranges::count_if(after, HasSourcesForAllPorts) >
+      std::ranges::count_if(before, HasSourcesForAllPorts)) {
+    return Fail(Code::kInvalid,
+                "a floating address with a list of sources needs its ports, like 22,443, and not "
+                "all: otherwise a client that you remove could stay connected");
+  }
+  const std::set<int> known = BypassedPorts(before);
+  for (const int port : BypassedPorts(after)) {
+    if (!known.contains(port))
+      return Fail(Code::kConflict, "after this change, {}", BypassInWords(port));
+  }
+  return {};
+}
+
+Result<void> ChangeWaysIn(Context& context, const InstanceId& instance,
+                          const std::function<Result<void>(Context&)>& change) {
+  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    // Otherwise two concurrent changes could each pass, and together bypass a list.
+    TRY(within.store.interfaces.LockAll(instance));
+    const Interfaces before = TRY(StoredWaysIn(within, instance));
+    TRY(change(within));
+    return CheckSourcesHold(before, TRY(StoredWaysIn(within, instance)));
+  });
+}
+
+Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const Group& after) {
+  const Interfaces old = RequestedBy(before);
+  Interfaces wanted = RequestedBy(after);
+  // A request from an earlier release names no ports, and keeps all of them.
+  for (std::size_t i = 0; i < std::min(old.size(), wanted.size()); ++i) {
+    if (HasAllPorts(old[i]) && !wanted[i].open_ports) wanted[i].open_ports.emplace();
+  }
+  if (const auto named = CheckNamesPorts(wanted); !named)
+    return InField("instance." + named.error().field, tl::unexpected(named.error()));
+  TRY(CheckSourcesHold(WithPortsOf(before, old), WithPortsOf(after, wanted)));
+  if (before.uuid.empty() || before.published == after.published) return {};
+  for (const Instance& member : TRY(context.store.instances.List({.group = before.uuid}))) {
+    const Interfaces own = SpecsOf(member.interfaces);
+    TRY(CheckSourcesHold(WithPortsOf(before, own), WithPortsOf(after, own)));
+  }
+  return {};
+}
+
+void WarnOfSources(const Context& context, const Interfaces& interfaces,
+                   std::vector<std::string>& warnings) {
+  for (const int port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);
+  for (const InterfaceSpec& nic : interfaces) {
+    WarnOfFloatingSources(context, nic.floating_from.value_or(Sources()), warnings);
+    for (const PortSpec& port : nic.published) {
+      WarnOfFloatingSources(context, port.from.value_or(Sources()), warnings);
+      if (IsRestricted(port.from)) WarnOfOpenTwin(port, interfaces, warnings);
+    }
+  }
+}
+
+// The change may be committed, so a failed lookup must not fail the request.
+void WarnOfSources(const Context& context, const InstanceId& instance,
+                   std::vector<std::string>& warnings) {
+  if (const auto interfaces = context.store.interfaces.List({.instance = instance}))
+    WarnOfSources(context, SpecsOf(*interfaces), warnings);
+}
+
+}  // namespace sf::control

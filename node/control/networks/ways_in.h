@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// The rules for the ways into a guest: its floating addresses and published ports. They judge a
+// change, and not a state, so that an instance keeps what an earlier release allowed.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/model/group.h"
+#include "node/model/interface.h"
+
+namespace sf::control {
+
+/// Returns kInvalid if a floating address among the `wanted` interfaces of a request names no
+/// ports.
+Result<void> CheckNamesPorts(const std::vector<InterfaceSpec>& wanted);
+
+/// Refuses a list of sources that would not hold `after` a change, unless it did not hold `before`:
+/// kInvalid if its floating address has all ports open, and kConflict if a floating address that
+/// admits anybody bypasses it.
+Result<void> CheckSourcesHold(const std::vector<InterfaceSpec>& before,
+                              const std::vector<InterfaceSpec>& after);
+
+/// Runs `change` in a transaction, and commits it if `instance` then passes CheckSourcesHold().
+Result<void> ChangeWaysIn(Context& context, const InstanceId& instance,
+                          const std::function<Result<void>(Context&)>& change);
+
+/// Makes both checks for a group, its request and its members. `before` is empty for a new group.
+Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const Group& after);
+
+/// Warns of each list of sources that admits more clients than its owner may expect, or that
+/// another way into the same guest bypasses.
+void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,
+                   std::vector<std::string>& warnings);
+/// Does the same for the stored interfaces of `instance`.
+void WarnOfSources(const Context& context, const InstanceId& instance,
+                   std::vector<std::string>& warnings);
+
+}  // namespace sf::control

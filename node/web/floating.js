@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is open at a floating address, and to whom.
+
+import { call, path } from "./api.js";
+import { ask } from "./dialog.js";
+import { field, h } from "./dom.js";
+
+export const sourcesField = (sources) =>
+  field("Allowed sources", "from", { autocomplete: "off", value: sources?.join(", "), placeholder: "all" },
+    "Allow incoming connections only from these addresses and subnets, for example 203.0.113.0/24");
+
+const portsField = (props) => field("Open ports", "ports", { autocomplete: "off", ...props },
+  "The ports that accept connections, for example 22,443 or 53/udp. Enter all to open every port.");
+
+/** The fields of a new floating address. */
+export const floatingFields = () => [portsField({}), sourcesField(null)];
+
+/** The node would open all ports for a request without them, because the original's clients send such requests. */
+export function chosenPorts(elements) {
+  const ports = elements.ports.value.trim();
+  if (!ports) throw new Error("Enter the ports to open at the floating address, for example 22,443, or all.");
+  return ports;
+}
+
+export function admittedAt({ open_ports: ports, from }) {
+  const open = ports ? `${ports.length === 1 ? "port" : "ports"} ${ports.join(", ")}` : "all ports";
+  return `${open} from ${from?.join(", ") ?? "anybody"}`;
+}
+
+/** Shows the floating address of `nic`, and below it what is open there. */
+export const floatingAddressOf = (nic) => nic.floating &&
+  [h("span", { class: "line figure" }, nic.floating), h("span", { class: "line none" }, admittedAt(nic))];
+
+/** Asks which ports are to be open at the floating address of `nic`, and to whom. Adds the address if it has none. */
+export async function askOpenPorts(nic, { changed }) {
+  const value = nic.floating ? nic.open_ports?.join(", ") ?? "all" : "";
+  const [title, verb] = nic.floating ? [`Open ports of ${nic.floating}`, "Save"] : ["Add a floating address", "Add"];
+  const done = await ask(title, [portsField({ autofocus: true, value }), sourcesField(nic.from)], verb, ({ elements }) =>
+    call("POST", path("interfaces", nic.uuid, "float"),
+      { ports: chosenPorts(elements), from: elements.from.value.trim() || (nic.from && "all") }));
+  if (done) changed(nic.floating ? `Updated the open ports of ${nic.floating}` : "Added a floating address");
+}
