@@ -157,8 +157,8 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         script = base64.b64encode(b"#!/bin/sh\n").decode()
         done = self.run_sf(
             "--json", "instance", "create", "flagged", "1", "0.25G", "-d", self.empty, "-d", "1G",
-            "-D", "size=1,bus=usb", "-f", "deck@10.6.0.9", "--ports", "22", "-I", SSH_KEY, "-U", script, "-s", "sf-agent",
-            "-p", self.node.name, "-V", "model=vga,memory=8192,vdi=vnc", "--configdrive", "none")
+            "-D", "size=1,bus=usb", "-f", "deck@10.6.0.9", "--ports", "22", "-I", SSH_KEY, "-U", script,
+            "-s", "sf-agent", "-p", self.node.name, "-V", "model=vga,memory=8192,vdi=vnc", "--configdrive", "none")
         self.assertEqual((0, "sf: warning: ssh_key and user_data have no effect, because configdrive is none\n"),
                          (done.returncode, done.stderr))
         made = json.loads(done.stdout)

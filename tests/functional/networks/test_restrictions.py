@@ -103,7 +103,8 @@ class Restrictions(SfTest):
         self.box()
         self.client.take_named_snapshot("box", "first")
         before = self.client.show("box")["interfaces"]
-        for line in ("instance float box", f"instance float box --from {OFFICE}", f"interface float {before[0]['uuid']}",
+        for line in ("instance float box", f"instance float box --from {OFFICE}",
+                     f"interface float {before[0]['uuid']}",
                      "instance add-interface box -f front", "instance create new 1 128 -d 1 -f front",
                      "instance create new 1 128 -d 1 -N network_uuid=front,float=true",
                      "instance create new --snapshot box/first -f front", "group create web 1 128 -d 1 -f front"):
