@@ -75,7 +75,7 @@ CREATE TABLE artifact_versions (
   KEY by_blob (blob_uuid)
 );
 
--- Steps: 001 016 037 045 048
+-- Steps: 001 016 037 045 048 054
 CREATE TABLE artifacts (
   uuid CHAR(36) NOT NULL,
   namespace VARCHAR(63) NOT NULL,
@@ -97,6 +97,7 @@ CREATE TABLE artifacts (
   version BIGINT NOT NULL DEFAULT 1,
   refresh_asked_us BIGINT NOT NULL DEFAULT 0,
   shared_with_children TINYINT NOT NULL DEFAULT 0,
+  shared_from BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_url (namespace,type,url_hash,live),
   KEY by_url (url_hash,live),
@@ -274,7 +275,7 @@ CREATE TABLE instance_disks (
   KEY by_artifact (artifact_uuid)
 );
 
--- Steps: 021 026 037 049 051
+-- Steps: 021 026 037 049 051 056
 CREATE TABLE instance_groups (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -294,6 +295,7 @@ CREATE TABLE instance_groups (
   port_network VARCHAR(36) NOT NULL DEFAULT '',
   named_in_full TEXT DEFAULT NULL,
   published_from MEDIUMTEXT DEFAULT NULL,
+  predates_job_isolation TINYINT NOT NULL DEFAULT 1,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_name (namespace,name),
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
@@ -361,7 +363,7 @@ CREATE TABLE instances (
   KEY by_disks_from (disks_from)
 );
 
--- Steps: 004 006 020 026 049 051
+-- Steps: 004 006 020 026 049 051 057
 CREATE TABLE interfaces (
   uuid CHAR(36) NOT NULL,
   network_uuid CHAR(36) NOT NULL,
@@ -378,7 +380,7 @@ CREATE TABLE interfaces (
   version BIGINT NOT NULL DEFAULT 1,
   changed_at TIMESTAMP(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6),
   published MEDIUMTEXT NOT NULL DEFAULT '',
-  open_ports VARCHAR(255) NOT NULL DEFAULT '',
+  open_ports MEDIUMTEXT NOT NULL DEFAULT '',
   floats_for_group TINYINT NOT NULL DEFAULT 0,
   floating_from TEXT DEFAULT NULL,
   published_from MEDIUMTEXT DEFAULT NULL,
@@ -496,7 +498,7 @@ CREATE TABLE namespaces (
   KEY by_change (changed_at)
 );
 
--- Steps: 004 006 011 016 031 039 043 049
+-- Steps: 004 006 011 016 031 039 043 049 056
 CREATE TABLE networks (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(255) NOT NULL,
@@ -519,12 +521,22 @@ CREATE TABLE networks (
   netblock6 VARCHAR(43) DEFAULT NULL,
   lan VARCHAR(255) DEFAULT NULL,
   isolated TINYINT NOT NULL DEFAULT 0,
+  for_jobs TINYINT NOT NULL DEFAULT 0,
+  initial_reach TEXT DEFAULT NULL,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_vni (vni),
   KEY by_name (namespace,name),
   KEY by_state (state,updated_at),
   KEY by_change (changed_at),
   KEY by_name_alone (name)
+);
+
+-- Steps: 055
+CREATE TABLE node_storage (
+  id VARCHAR(63) NOT NULL,
+  node VARCHAR(63) NOT NULL,
+  refused TINYINT NOT NULL DEFAULT 0,
+  PRIMARY KEY (id)
 );
 
 -- Steps: 001 003 005 010 017 020 025 030 031 035 036 038 039 040 042
