@@ -145,11 +145,6 @@ struct AddAddress {
   bool source = true;
   auto operator<=>(const AddAddress&) const = default;
 };
-struct RemoveAddress {
-  int link = 0;
-  IpAddress address;
-  auto operator<=>(const RemoveAddress&) const = default;
-};
 /// Forwards packets that arrive by the link, whatever the host's other settings are.
 struct Forward {
   int link = 0;
@@ -233,8 +228,8 @@ struct AddIpv6Route {
 
 using Change =
     std::variant<AddBridge, AddVxlan, AddWireGuard, AddVeth, SetLink, NoLinkLocal, RemoveLink,
-                 RemoveGroup, AddFdbEntry, RemoveFdbEntry, AddAddress, RemoveAddress, Forward,
-                 SetInet, RequireMark, PortRule, MarkRule, AddRoute, RemoveRoute, AddProxyNeighbour,
+                 RemoveGroup, AddFdbEntry, RemoveFdbEntry, AddAddress, Forward, SetInet,
+                 RequireMark, PortRule, MarkRule, AddRoute, RemoveRoute, AddProxyNeighbour,
                  RemoveProxyNeighbour, AskForNeighbour, AddIpv6Address, AddIpv6Route>;
 
 }  // namespace sf::net

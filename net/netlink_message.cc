@@ -215,15 +215,6 @@ Message Write(const AddAddress& add) {
   return message;
 }
 
-Message Write(const RemoveAddress& remove) {
-  ifaddrmsg header = {};
-  header.ifa_family = AF_INET;
-  header.ifa_index = static_cast<std::uint32_t>(remove.link);
-  Message message(RTM_DELADDR, 0, header);
-  message.Address(IFA_LOCAL, remove.address);
-  return message;
-}
-
 Message Write(const SetInet& set) {
   Message message(RTM_SETLINK, 0, OfLink(set.link));
   message.Nest(IFLA_AF_SPEC, [&] {
@@ -427,7 +418,6 @@ bool IsDone(const Change& change, int error) {
       return std::holds_alternative<RemoveLink>(change) ||
              std::holds_alternative<RemoveGroup>(change) ||
              std::holds_alternative<RemoveFdbEntry>(change) ||
-             std::holds_alternative<RemoveAddress>(change) ||
              std::holds_alternative<RemoveRoute>(change) ||
              std::holds_alternative<RemoveProxyNeighbour>(change);
     case EEXIST: return std::holds_alternative<AddFdbEntry>(change);
@@ -457,9 +447,6 @@ std::string Describe(const Change& change) {
       return "remove entry for " + ToString(c.entry.vtep);
     }
     std::string operator()(const AddAddress& c) { return "add address " + ToString(c.address); }
-    std::string operator()(const RemoveAddress& c) {
-      return "remove address " + ToString(c.address);
-    }
     std::string operator()(const MarkRule& c) {
       return fmt::format("route packets with mark {:#x}", c.mark);
     }
