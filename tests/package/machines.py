@@ -44,6 +44,8 @@ mkdir -p "$1/root/run/old"; pivot_root . run/old; umount -l run/old
 exec env -i container=test PATH=/usr/sbin:/usr/bin /lib/systemd/systemd --unit=multi-user.target
 """
 SQL = "mariadb --skip-ssl --socket /run/sf-database/socket shakenfist"
+# Sets up a first node without WireGuard. Releases before 0.7.0 need no flag for that, and know none.
+PLAIN_SETUP = "sf-node setup --yes $(sf-node setup --help | grep -om1 -e --allow-plain-mesh)"
 # This unit lets wireguard-go make the link of the mesh.
 LINK = """[Unit]
 Before=sf-node.service

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from disks import MachineWithDisk
-from machines import SQL, Machine, does, have_equal_copies, log_of, token_in, wait_for
+from machines import PLAIN_SETUP, SQL, Machine, does, have_equal_copies, log_of, token_in, wait_for
 from sick_faults import between, repeated
 from sick_probes import KEY, VALUE, call, request
 
@@ -47,7 +47,7 @@ def install_next_mariadb(machine: MachineWithDisk) -> None:
 
 def form_cluster(first: Machine, *others: Machine) -> None:
     does("there is a first node", first,
-         f"sf-node setup --yes --allow-plain-mesh && SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
+         f"{PLAIN_SETUP} && SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
     for machine in others:
         does(f"{machine.name} joins", machine, f"sf-node join {token_in(first.run('sf-node setup').stdout)}")
 

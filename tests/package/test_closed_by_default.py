@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from machines import Machine, booted, check, comes, does, wait_for
+from machines import PLAIN_SETUP, Machine, booted, check, comes, does, wait_for
 from rented import enter_namespace, namespaces_restored
 from support.image_server import ImageServer
 from test_upgrade import INSTALL, PREVIOUS, wait_for_release
@@ -105,7 +105,7 @@ def set_up(deb: pathlib.Path, tiny: pathlib.Path) -> Iterator[Callable[[str], Si
         (machine.disk / "first.deb").write_bytes(pathlib.Path(package).read_bytes())
         site = Site(machine, servers, {name: (str(one.server_address[0]), one.server_port)
                                        for name, one in servers.items()})
-        site.run("system", f"rm -rf /etc/shakenfist; {INSTALL} /srv/first.deb; sf-node setup --yes; "
+        site.run("system", f"rm -rf /etc/shakenfist; {INSTALL} /srv/first.deb; {PLAIN_SETUP}; "
                            "sf image add tiny /tiny.qcow2; sf image share tiny")
         for tenant in ("ann", "bob"):
             site.invite(tenant)
