@@ -54,6 +54,18 @@ TEST_CASE("Upgrade: a daemon starts beside the previous release, which can retur
   CHECK(store.Version() == 24);
 }
 
+TEST_CASE("Upgrade: an outdated node that is off prevents a rolling upgrade", "[host]") {
+  TwoReleases store(std::string(kPreviousVersion), store::NewestStep() - 1);
+  store.AddNode("n3", {1, 1, 1});
+  REQUIRE(store.database.Execute(
+      "UPDATE nodes SET software = '0.5.0', state = 'stopped' WHERE name = 'n3'"));
+  const auto refused = store::CheckNoOutdatedNodeRuns(store.database, store.n1);
+  REQUIRE_FALSE(refused);
+  CHECK_THAT(refused.error().message, Catch::Contains("n3 (0.5.0)"));
+  REQUIRE(store.nodes.Delete(NodeId("n3")));
+  CHECK(store::CheckNoOutdatedNodeRuns(store.database, store.n1));
+}
+
 TEST_CASE("Upgrade: an outdated daemon must stop first, and cannot return", "[host]") {
   TwoReleases store("0.5.0+g57e6b11", 48);
   const auto refused = store::CheckNoOutdatedNodeRuns(store.database, store.n1);

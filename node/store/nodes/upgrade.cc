@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -15,21 +16,23 @@
 namespace sf::store {
 namespace {
 
-struct OutdatedNode {
+struct EarlierNode {
   std::string name;
   std::string release;
   bool is_running = false;
+
+  bool IsOutdated() const { return IsOlderRelease(release, kPreviousVersion); }
 };
 
-Result<std::vector<OutdatedNode>> SelectOutdatedNodes(Session& session) {
-  std::vector<OutdatedNode> nodes;
+Result<std::vector<EarlierNode>> SelectEarlierNodes(Session& session) {
+  std::vector<EarlierNode> nodes;
   auto rows = session.Query(
       "SELECT name, software, state <> 'stopped' AND ABS(UNIX_TIMESTAMP(NOW(6)) - heartbeat) <= ?"
       " FROM nodes WHERE state <> 'deleted' ORDER BY name",
       kNodeLivesFor);
   if (!rows && Session::Connection::Of(session).last_failure == Failure::kNoTable) return nodes;
   for (const Row& row : TRY(std::move(rows))) {
-    if (IsOlderRelease(row.Text(1), kPreviousVersion))
+    if (IsOlderRelease(row.Text(1), ThisVersion()))
       nodes.push_back({row.Text(0), row.Text(1), row.Integer(2) != 0});
   }
   return nodes;
@@ -58,24 +61,27 @@ Result<void> CheckAllUpgraded(Session& session) {
 }
 
 Result<void> CheckNoOutdatedNodeRuns(Database& database, const NodeId& self) {
-  std::vector<std::string> running;
-  for (const OutdatedNode& node :
-       TRY(database.OnOneConnection<std::vector<OutdatedNode>>(SelectOutdatedNodes))) {
-    if (node.is_running && node.name != self.value)
-      running.push_back(fmt::format("{} ({})", node.name, node.release));
+  const auto nodes = TRY(database.OnOneConnection<std::vector<EarlierNode>>(SelectEarlierNodes));
+  // An outdated node that is off counts, too: its exclusion would also exclude the running ones.
+  const bool is_rolling = std::ranges::any_of(
+      nodes, [&](const EarlierNode& node) { return node.is_running && node.name != self.value; });
+  std::vector<std::string> outdated;
+  for (const EarlierNode& node : nodes) {
+    if (node.IsOutdated()) outdated.push_back(fmt::format("{} ({})", node.name, node.release));
   }
-  if (running.empty()) return {};
+  if (!is_rolling || outdated.empty()) return {};
   return Fail(Code::kConflict,
               "release {} cannot run beside nodes older than {}: {}. Stop sf-node on all nodes, "
               "install the new package on each, and then start them. Guests keep running; see "
               "docs/upgrades.md#from-older-releases",
-              ThisVersion(), kPreviousVersion, fmt::to_string(fmt::join(running, ", ")));
+              ThisVersion(), kPreviousVersion, fmt::to_string(fmt::join(outdated, ", ")));
 }
 
 Result<void> ExcludeOutdatedNodes(Database& database) {
   return database.Transaction<void>([](Session& session) -> Result<void> {
-    return TRY(SelectOutdatedNodes(session)).empty() ? Result<void>()
-                                                     : ExcludeEarlierReleases(session);
+    const auto nodes = TRY(SelectEarlierNodes(session));
+    if (std::ranges::none_of(nodes, &EarlierNode::IsOutdated)) return {};
+    return ExcludeEarlierReleases(session);
   });
 }
 

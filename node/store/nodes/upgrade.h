@@ -13,8 +13,9 @@ namespace sf::store {
 /// keeps all earlier releases from starting. The next release deletes these calls.
 Result<void> CheckAllUpgraded(Session& session);
 
-/// Returns kConflict, with the steps of a stopped upgrade, if a daemon other than `self` runs a
-/// release before the previous one. Works with every schema, and with an empty database.
+/// Returns kConflict, with the steps of a stopped upgrade, if a node has a release before the
+/// previous one, while a daemon other than `self` runs any earlier release. Works with every
+/// schema, and with an empty database.
 Result<void> CheckNoOutdatedNodeRuns(Database& database, const NodeId& self);
 
 /// Keeps all earlier releases from starting, if a node last ran one before the previous release. It
