@@ -19,6 +19,8 @@
 namespace sf {
 namespace {
 
+constexpr std::time_t kClockTolerance = 3600;
+
 namespace fs = std::filesystem;
 using images::IsSha256;
 
@@ -185,6 +187,13 @@ Result<fs::path> BackupFolder::NewestBackup() const {
     if (head->taken_at < newest_time) continue;
     newest = path;
     newest_time = head->taken_at;
+  }
+  // A wrong clock has dated it, or is this machine's. Only the operator knows which.
+  if (newest_time > fmt::format("{:%FT%T}Z", fmt::gmtime(std::time(nullptr) + kClockTolerance))) {
+    return Fail(Code::kConflict,
+                "{} is dated in the future, so another backup may be newer: check the clock, or "
+                "specify a backup file instead of the directory",
+                newest.string());
   }
   if (clusters.size() == 1) return newest;
   return Fail(Code::kNotFound, "{} contains {}: specify a backup file", root_.string(),
