@@ -5,6 +5,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -120,6 +121,13 @@ std::string DefaultRouteNic() {
   auto netlink = net::Netlink::Open();
   if (!netlink || DefaultRouteSource().empty()) return "";
   return netlink->NicTowards(kInternet).value_or("");
+}
+
+bool NicHasAddress(const std::string& nic) {
+  const FileDescriptor probe(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  ifreq request{};
+  nic.copy(std::data(request.ifr_name), IFNAMSIZ - 1);
+  return ::ioctl(probe.get(), SIOCGIFADDR, &request) == 0;
 }
 
 std::string HostDnsServer() { return FindDnsServer(kResolvers); }

@@ -28,6 +28,9 @@ HostFacts ReadHostFacts();
 std::string DefaultRouteNic();
 std::string HostDnsServer();
 
+/// Whether this link exists, and has an IPv4 address.
+bool NicHasAddress(const std::string& nic);
+
 /// The address at which other hosts reach this one, if there is exactly one. Ignores bridges that
 /// join only guests or containers, as those of Docker and libvirt do, and link-local addresses
 /// (169.254.0.0/16), because a host has both even before its network is up.

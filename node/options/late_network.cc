@@ -77,7 +77,8 @@ net::Uplink DetectUplink(const Config& config, net::Uplink last) {
     if (!config.detected.contains(option)) return;
     if (std::string found = find(); !found.empty()) value = std::move(found);
   };
-  detect("NODE_EGRESS_NIC", DefaultRouteNic, last.nic);
+  // The floating addresses must stay on their LAN when a VPN takes the default route.
+  if (!NicHasAddress(last.nic)) detect("NODE_EGRESS_NIC", DefaultRouteNic, last.nic);
   detect("DNS_SERVER", HostDnsServer, last.dns_server);
   return last;
 }

@@ -77,6 +77,14 @@ class Uplink(ThreeNodes):
         self.addCleanup(self.node.start)
         self.assertEqual("0", self.on_host("sysctl -n net.ipv4.conf.eth1.forwarding"))
 
+    def test_the_floating_addresses_stay_when_a_vpn_takes_the_default_route(self) -> None:
+        self.start_with_guest({})
+        answered = wait_for(lambda: self.on_host("ip neighbour show proxy"), 30, "the gateway is answered for")
+        self.on_host(f"""ip address add 203.0.113.2/24 dev eth1; ip route add 128.0.0.0/1 via {FAR}
+            echo nameserver {RESOLVER} >/etc/resolv.conf""")
+        self.wait_resolved_by("10.7.0.1")
+        self.assertEqual(answered, self.on_host("ip neighbour show proxy"))
+
     def test_a_late_lease_brings_the_way_out_and_the_resolver(self) -> None:
         self.on_host("ip route del default; : >/etc/resolv.conf")
         self.start_with_guest({"NODE_IP": self.bed.address(HOST)})
