@@ -42,9 +42,8 @@ inline constexpr Condition kDatabaseCopyMissing{
 inline constexpr Condition kReplicaDegraded{
     .name = "ReplicaDegraded",
     .remedy =
-        "If disk space is low, delete instances or files until `df` shows enough available. For "
-        "other causes, see `journalctl -u sf-database` there. The replica recovers once the cause "
-        "is fixed."};
+        "See `journalctl -u sf-database` there. If it lacks disk space, delete instances or files "
+        "until `df` shows enough available. The replica recovers once the cause is fixed."};
 
 inline constexpr Condition kTooFewReplicas{.name = "TooFewReplicas",
                                            .remedy = kHowToAddReplica,

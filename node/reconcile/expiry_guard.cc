@@ -6,6 +6,7 @@
 #include "net/services_folder.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/base/test_point.h"
 #include "node/store/expiry_pause.h"
 
 namespace sf::reconcile {
@@ -18,6 +19,7 @@ constexpr std::chrono::minutes kShortPause{3};
 constexpr std::chrono::days kLongSilence{1};
 /// Each node checks the clocks three times within this time.
 constexpr std::chrono::seconds kTimeToRecord{30};
+constexpr std::chrono::seconds kTimeForNtp{270};
 
 ClockReadings ReadClocks(ClockReadings::Seconds database) {
   return {database, std::chrono::system_clock::now().time_since_epoch(), net::BootTimeNow()};
@@ -40,8 +42,9 @@ Result<void> ExpiryGuard::Begin() {
   }
   const std::lock_guard lock(mutex_);
   last_ = ReadClocks(silence.until);
-  // The other nodes know whether this one was really down for so long.
-  if (silence.of_node > store::kFarClockError) waits_until_ = last_->uptime + kTimeToRecord;
+  // The other nodes know whether this one was really down for so long, and NTP needs a while.
+  if (silence.of_node > store::kFarClockError)
+    waits_until_ = last_->uptime + kTimeToRecord + kTimeForNtp / TestSpeedup();
   return {};
 }
 
@@ -67,7 +70,7 @@ Result<void> ExpiryGuard::Watch(const store::FreshRows& rows) {
     TRY(store::PauseExpiry(database_, pause));
   lock.lock();
   unrecorded_ = {};
-  waits_until_ = now.uptime + kTimeToRecord;
+  waits_until_ = std::max(waits_until_, now.uptime + kTimeToRecord);
   return {};
 }
 

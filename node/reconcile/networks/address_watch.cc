@@ -15,6 +15,7 @@ namespace {
 using OtherHosts = std::map<IpAddress, std::set<net::Mac>>;
 
 constexpr std::chrono::seconds kConflictPeriod{10};
+constexpr std::chrono::minutes kQuietPeriod{10};
 /// A conflict ends after so many probes without an answer, which outlast a takeover over there.
 constexpr int kSilencesToEnd = 6;
 /// Linux delays its proxy answers, and drops requests while 64 wait. Each address gets three.
@@ -57,7 +58,7 @@ void AddressWatch::Address::NoteProbe(const std::set<net::Mac>& others) {
     ++answers;
     silences = 0;
   } else if (answers == 0 || ++silences == kSilencesToEnd) {
-    *this = {.due = Clock::time_point::max()};
+    *this = {.due = Clock::now() + kQuietPeriod};
     return;
   }
   due = Clock::now() + kConflictPeriod;

@@ -17,7 +17,7 @@
 namespace sf::reconcile {
 
 /// Finds other hosts that answer ARP for the cluster's floating addresses. The network node probes
-/// each address when it begins to serve it, and then only while there is a conflict.
+/// each address when it begins to serve it, and then seldom, unless there is a conflict.
 ///
 /// Usually, a conflict is only reported. But after a recovery, the original cluster may still run.
 /// So each address is then held back until nobody answers for it. An address that is in use is
