@@ -82,6 +82,7 @@ class NoSurprises(SfTest):
         for command, options in commands.items():
             for switch in ("", *re.findall(r"(?m)^\| `(?:-\w, )?(--[a-z-]+)` \|", options)):
                 needed = ["--with-content"] if (command, switch) == ("namespace delete", "--children") else []
+                needed += ["--ports", "22"] if command.endswith(" float") else []
                 done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin)
                 self.assertEqual(names, re.findall(r"(?m)^(?:sf: )?(absent\d): ", done.stdout + done.stderr), done)
 

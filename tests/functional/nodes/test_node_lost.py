@@ -51,7 +51,7 @@ class NodeLost(ThreeNodes):
         return next((row for row in rows if row["name"] == (node or self.victim).name), None)
 
     def wait_node(self, state, seconds=10):
-        wait_for(lambda: self.shown()["state"] == state, seconds, f"the node is {state}",
+        wait_for(lambda: (self.shown() or {}).get("state") == state, seconds, f"the node is {state}",
                  lambda: f"{self.shown()}\n{self.victim.tail()}")
 
     def wait_dead(self):
