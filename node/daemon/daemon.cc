@@ -24,6 +24,7 @@
 #include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_metrics.h"
+#include "node/cluster/database_hosts.h"
 #include "node/cluster/storage_id.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_metrics.h"
@@ -177,6 +178,9 @@ Error Daemon::EndWith(Error error) {
   if (error.code != Code::kForbidden) return error;
   const auto removed = guests_.reconciler.RemoveStrays();
   if (removed) {
+    // A replica here removes itself once this list lacks it.
+    FollowDatabaseHosts(core_.config, core_.store->database,
+                        core_.rows.Last()->cluster.database_hosts);
     log::IfFailed("saving the refusal", RememberRefusal(core_.config, error.message));
     return error;
   }

@@ -304,6 +304,20 @@ def test_a_replica_is_replaced(machines):
 
 
 @slow
+def test_a_deleted_machine_gives_up_its_replica_until_it_joins_again(machines):
+    first, second, third = machines
+    does("a machine stops", third, "systemctl stop sf-node sf-database")
+    comes("and is deleted", second, f"sf node delete {third.name}")
+    does("it returns", third, "systemctl start --no-block sf-database sf-node")
+    comes("its daemon is refused", third, "test -e /srv/shakenfist/storage_refused")
+    comes("and its replica is removed", third, "! test -e /srv/shakenfist/database/shakenfist", 120)
+    wait_ready((first, second), 2)
+    said = does("it joins again", third, f"sf-node join {token_in(does('a token', second, 'sf-node setup'))}")
+    check("as the third replica", "replica 3 " in said, said)
+    wait_ready(machines, 3)
+
+
+@slow
 @pytest.mark.timeout(3600)
 def test_random_power_cuts_lose_no_write(machines):
     """Machines lose their power or are switched off, in any number and order, while all of them write."""
