@@ -8,11 +8,12 @@ namespace sf::store {
 namespace {
 
 /// Call before sharing an artifact. Its older versions may contain what the owner has removed for
-/// that very purpose, such as a secret. It does nothing if the artifact is shared already.
+/// that very purpose, such as a secret. It does nothing if a version is shared already.
 Result<void> KeepOlderVersionsPrivate(Session& session, const ArtifactId& id) {
   const auto unshared = TRY(session.Query(
-      "SELECT 1 FROM artifacts WHERE uuid = ? AND NOT shared AND NOT shared_with_children"
-      " FOR UPDATE",
+      "SELECT 1 FROM artifacts a WHERE uuid = ? AND (NOT (shared OR shared_with_children)"
+      " OR shared_from > (SELECT MAX(version_index) FROM artifact_versions"
+      " WHERE artifact_uuid = a.uuid)) FOR UPDATE",
       id));
   if (unshared.empty()) return {};
   const Row versions =

@@ -96,6 +96,8 @@ class ImageNames(SfTest):
         for base in (f"sf://blob/{secret}", f"sf://label/{owner.namespace}/{name}", f"sf://artifact/{path[11:]}"):
             reader.refused(404, "POST", "/instances",
                            {"name": "box", "cpus": 1, "memory": 64, "disk": [{"base": base}]})
+        self.sf("image", "share", name, client=owner)
+        self.assertEqual([secret], versions(reader))
 
     def test_an_upload_that_shares_its_name_shares_only_itself(self):
         name = f"upload-{self.client.namespace}"
