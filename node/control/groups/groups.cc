@@ -201,6 +201,18 @@ void KeepOpenPorts(const json& present, json& former) {
   }
 }
 
+/// A floating address that names no ports in the `wanted` request keeps the `present` ones.
+void KeepOmittedPorts(const json& present, json& wanted) {
+  if (!IsGiven(present, "network") || !IsGiven(wanted, "network")) return;
+  const json& before = present["network"];
+  json& after = wanted["network"];
+  for (std::size_t i = 0; i < std::min(before.size(), after.size()); ++i) {
+    if (IsGiven(before[i], "open_ports") && !IsGiven(after[i], "open_ports") &&
+        ReadAnswer<InterfaceCreate>(after[i]).value_or(InterfaceCreate()).floating)
+      after[i]["open_ports"] = before[i]["open_ports"];
+  }
+}
+
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   if (edit == GroupEdit::kRoll) {
     group.wanted[kRevision] = group.version;
@@ -442,6 +454,7 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
     wanted.ready_by = "";
   }
   TRY(ReadWholeGroup(asked, wanted));
+  KeepOmittedPorts(group.wanted, wanted.wanted);
   const Instance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");
   TRY(CheckGroupWaysIn(context, group, wanted));

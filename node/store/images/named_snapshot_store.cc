@@ -2,6 +2,7 @@
 #include "node/store/images/named_snapshot_store.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -53,12 +54,21 @@ std::string RecordForRestore(Instance instance, bool has_last_ways_in = false) {
   return record.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-/// An interface that is not among the `last` ones has no ways in.
-void CopyWaysIn(const std::vector<Interface>& last, Interface& recorded) {
-  const auto same = std::ranges::find_if(last, [&recorded](const Interface& nic) {
-    return nic.network == recorded.network && nic.mac == recorded.mac;
-  });
-  const Interface ways = same == last.end() ? Interface() : *same;
+/// Returns the `last` interface that is `recorded`, or else the one that has taken its position.
+Interface HeirOf(const Interface& recorded, const std::vector<Interface>& all_recorded,
+                 const std::vector<Interface>& last) {
+  const auto is_same = [](const Interface& one, const Interface& other) {
+    return one.network == other.network && one.mac == other.mac;
+  };
+  auto heir = std::ranges::find_if(last, std::bind_front(is_same, recorded));
+  if (heir != last.end()) return *heir;
+  heir = std::ranges::find(last, recorded.order, &Interface::order);
+  if (heir == last.end() || std::ranges::any_of(all_recorded, std::bind_front(is_same, *heir)))
+    return {};
+  return *heir;
+}
+
+void CopyWaysIn(const Interface& ways, Interface& recorded) {
   recorded.published = ways.published;
   recorded.floating = ways.floating;
   recorded.open_ports = ways.open_ports;
@@ -75,7 +85,7 @@ Result<void> RecordWaysIn(Session& session, const InstanceId& lineage,
                                       "the instance of a snapshot");
     if (!recorded) continue;  // A damaged snapshot must not keep its instance from being deleted.
     for (Interface& nic : recorded->interfaces) {
-      if (last) CopyWaysIn(*last, nic);
+      if (last) CopyWaysIn(HeirOf(nic, recorded->interfaces, *last), nic);
     }
     TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
                         RecordForRestore(*std::move(recorded), last.has_value()), row.Text(0)));

@@ -138,6 +138,7 @@ class Restrictions(SfTest):
                     "groups": [{"name": "web", "keep": 0, "instance": {**BLANK, "networks": [{**nic, **ports}]}}]}
 
         self.apply(lab(OFFICE, open_ports=[22]))
+        self.assertEqual(NOTHING, self.apply(lab(OFFICE)))
         self.bed.sql(self.node.database, (
             "UPDATE interfaces f JOIN instances i ON i.uuid = f.instance_uuid SET open_ports = '',"
             f" f.version = f.version + 1 WHERE i.namespace = '{self.client.namespace}';"
@@ -156,6 +157,7 @@ class Restrictions(SfTest):
         self.sf("network", "create", "front")
         self.sf(*"group create web 1 128 -d 1 --keep 1 -f front --ports 22,80".split())
         self.assertEqual([22, 80], open_ports())
+        self.warns("gets the open ports of the group", "instance", "float", "web-1", "--ports", "80")
         self.sf(*"group set web -f front --ports 22".split())
         self.assertEqual([22], open_ports())
         self.warns("does not change what is open", "group", "undo", "web")
@@ -254,6 +256,18 @@ class Restrictions(SfTest):
         nic, = self.client.show("box")["interfaces"]
         self.assertEqual((before["macaddr"], [443]), (nic["macaddr"], nic["open_ports"]))
         self.assertEqual({443: [OFFICE], "floating": [OFFICE]}, self.sources())
+
+    def test_a_restore_keeps_the_ports_of_an_instance_that_had_moved_to_another_network(self) -> None:
+        def lab(network: str, ports: list[int]) -> dict:
+            return {"name": "lab", "networks": ["front", "back"],
+                    "instances": [{**BLANK, "name": "box", "networks": [network], "ports": ports}]}
+
+        self.apply(lab("front", [80, 443]))
+        self.client.take_named_snapshot("box", "first")
+        self.apply(lab("back", [443]))
+        for step in ("delete box", "restore box first"):
+            self.run_sf("--async", "block", "instance", *step.split()).check_returncode()
+        self.assertEqual([{"port": 443, "to": 443}], self.client.show("box")["interfaces"][0]["published"])
 
     def test_a_restore_after_a_deletion_opens_what_was_open_last_or_nothing(self) -> None:
         def ways_in() -> tuple:
