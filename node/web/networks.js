@@ -99,7 +99,9 @@ function reachOf({ reach }) {
   return words.length ? words.filter((word) => word !== "none") : null;
 }
 
-const limitsOfReach = ({ reach, reachable }) => [reach && "its own list, which Change reach sets",
+const limitsOfReach = ({ name, reach, reachable }) => [
+  reach && (name === "sf-jobs" ? "the list of its namespace or the cluster, unless you have set its own"
+    : "its own list, which Change reach sets"),
   JSON.stringify(reach) !== JSON.stringify(reachable) && "its namespace's reach, which an administrator can change",
 ].filter(Boolean).join("; ") || null;
 

@@ -305,7 +305,12 @@ namespace {
 
 std::string ReachLimitsInWords(const NetworkView& network) {
   std::vector<std::string> limits;
-  if (!network.reach.is_null()) limits.emplace_back("its own list (sf network reach)");
+  if (!network.reach.is_null()) {
+    limits.emplace_back(
+        network.name == kJobsNetwork
+            ? "the list of its namespace or the cluster, unless you have set its own"
+            : "its own list (sf network reach)");
+  }
   if (network.reachable != network.reach)
     limits.emplace_back("its namespace (ask an administrator for sf namespace reach)");
   return WithCommas(limits);

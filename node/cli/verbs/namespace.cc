@@ -94,6 +94,9 @@ Verb NamespaceReachVerb() {
 View DefaultReachRecord() { return Record({{"May reach", &DefaultReachView::reach}}); }
 
 Result<Outcome> ShowOrSetDefaultReach(ApiClient& client, const Arguments& given, Style style) {
+  if (Has(given, "list") && Trimmed(Text(given, "list")).empty())
+    return Fail(Code::kInvalid,
+                "the list is empty; to let new namespaces reach nothing, write none");
   std::string answer =
       TRY(Has(given, "list")
               ? client.CallForText(endpoints::kSetDefaultReach, {},
