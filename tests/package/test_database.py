@@ -100,7 +100,7 @@ def test_a_second_replica_joins(machines):
     does("the link of the mesh exists, but wg cannot configure it", first, "ip link add sf-wg-13003 type bridge")
     refuses("setup stops without encryption", first, "sf-node setup --yes", "add --allow-plain-mesh")
     said = does("a machine becomes the first node, with a database without copies", first,
-                "sf-node setup --yes --allow-plain-mesh")
+                "sf-node setup --yes --allow-plain-mesh 2>&1")
     check("and without an encryption that would not work", "is not encrypted: wg " in said, said)
     first.run("ip link delete sf-wg-13003")
     does("the database is used", first, "sf namespace set-metadata system before copies")
