@@ -277,7 +277,7 @@ def test_the_replicas_find_each_other_after_a_power_cut(machines):
         does(f"{machine.name} answers reads meanwhile", machine, "sf node list")
     comes("the status has the cause and its remedy", second, """sf status >/said; grep -E '^third +missing' /said &&
           grep -A1 'replica waits for the others' /said | grep 'Start all machines' && ! grep 'disk space is low' /said""")
-    comes("and counts the power cuts", first, "sf status | grep 'first.*crashed or lost power'")
+    comes("the daemon has noticed the power cut", first, "journalctl -u sf-node | grep 'not stopped cleanly'")
     done = [machine.run("sf-node database recover --yes") for machine in (first, second)]
     check("one of them can go on without it", any(not each.returncode for each in done), str(done))
     wait_ready((first, second), 2, hosts=3)

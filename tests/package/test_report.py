@@ -97,12 +97,12 @@ def test_a_chosen_database_password_is_not_in_it(node: Machine) -> None:
 
 
 def test_the_password_of_the_daemons_proxy_is_not_in_it(node: Machine) -> None:
-    proxy = f"http://bob:my {MARK} word@{node.address}:9"
+    proxy = f"http://bob:my hidden word@{node.address}:9"
     does("the daemon gets a proxy", node, f"""set -e; mkdir -p /etc/systemd/system/sf-node.service.d
         printf '[Service]\\nEnvironment="http_proxy={proxy}"\\n' >/etc/systemd/system/sf-node.service.d/proxy.conf
         systemctl daemon-reload; systemctl restart sf-node""")
-    log_as(node, "sf-node", f"careless {proxy}\ncareless my {MARK} word\n")
-    assert MARK not in "".join(report(node).values())
+    log_as(node, "sf-node", f"careless {proxy}\ncareless my hidden word\n")
+    assert "hidden word" not in "".join(report(node).values())
 
 
 def test_a_hung_daemon_with_a_long_journal(node: Machine) -> None:
