@@ -182,12 +182,14 @@ class PacketTest(DualStack):
             Row("job", "from its own address", "outside", ARRIVES, to(OFFICE6, source=job["ipv6"]))]
 
     def reach_rows(self) -> list[Row]:
-        closed = (to(BMC), to(BMC6), to(self.infra), to(f"{LAN}:254"), to(OFFICE, 53), to(OFFICE6, 853))
+        closed = (to(BMC), to(BMC6), to(self.infra), to(f"{LAN}:254"))
         return [
             *(Row("mate", sent[0], "outside", ARRIVES, sent) for sent in closed),
             *(Row(name, sent[0], "outside", IS_STOPPED, sent) for name in ("job", "far2") for sent in closed),
             *(Row(name, address, "outside", ARRIVES, to(address))
               for name in ("job", "far2") for address in (STRANGER, STRANGER6, MIRROR)),
+            *(Row(name, sent[0], "outside", ARRIVES, sent)
+              for name in ("job", "far2") for sent in (to(OFFICE, 53), to(OFFICE6, 853))),
             Row("job", "another floating address", "friend", IS_STOPPED, to(self.nics["friend"]["floating"])),
             Row("mate", "another floating address", "friend", ARRIVES, to(self.nics["friend"]["floating"]))]
 

@@ -51,7 +51,8 @@ class Clocks(ThreeNodes):
     @classmethod
     def make_bed(cls) -> Bed:
         """Other tests must not share this database server."""
-        bed = Bed(len(cls.hosts), directory=f"{cluster().bed.dir}-{cls.prefix}", quick=True)
+        shared = cluster().bed.dir  # `hosts prune` takes its suffix for the pid of the run.
+        bed = Bed(len(cls.hosts), directory=shared.with_suffix(f".{cls.prefix}{shared.suffix}"), quick=True)
         cls.addClassCleanup(bed.hosts, "down")
         bed.hosts("db", "stop")
         infra = HostsBed(bed.dir).host("infra")

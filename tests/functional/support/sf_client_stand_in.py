@@ -13,7 +13,8 @@ from support.client import Client
 
 def main(words):
     if words[:1] != ["ansible"]:
-        os.execvp("sf", ["sf", *words])
+        ports = ["--ports", "all"] if "-f" in words else []  # The original opens all ports unasked.
+        os.execvp("sf", ["sf", *words, *ports])
     noun = words[1]
     with open(words[2]) as file:
         task = json.load(file)
