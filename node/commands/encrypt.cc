@@ -88,7 +88,7 @@ Result<void> CheckCanEncryptMesh(const Config& config) {
 }
 
 Result<void> EncryptNewMesh(const Config& config, store::Store& store, bool allow_plain) {
-  const auto can = allow_plain ? TryWireGuard(config) : CheckCanEncryptMesh(config);
+  auto can = allow_plain ? TryWireGuard(config) : CheckCanEncryptMesh(config);
   if (can) TRY(store.cluster.GetOrMake(store::kMeshEncryption, std::to_string(kLast)));
   if (can || !allow_plain) return can;
   fmt::print(stderr,

@@ -22,7 +22,8 @@ pytestmark = pytest.mark.timeout(3600)
 LAN_HOST, PUBLIC_HOST = "10.98.0.1", "198.51.100.80"
 SMALL = "--memory 128"
 # Prints the name of a target that answers. A web server responds, and an SSH server greets.
-KNOCK = r'printf "GET / HTTP/1.0\r\n\r\n" | timeout 10 nc {host} {port} 2>/dev/null | grep -q . && echo "reached {name}"'
+KNOCK = (r'printf "GET / HTTP/1.0\r\n\r\n" | timeout 10 nc {host} {port} 2>/dev/null | grep -q .'
+         ' && echo "reached {name}"')
 
 
 @dataclasses.dataclass
@@ -146,7 +147,8 @@ class TestUpgradedCluster:
         image = site.servers["lan"].offer("/tiny.qcow2", tiny.read_bytes())
         (site.machine.disk / "ann/lab.json").write_text(json.dumps({
             "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}],
-            "groups": [{"name": "web", "keep": 1, "instance": {"image": image, "memory": 128, "networks": ["front"]}}]}))
+            "groups": [{"name": "web", "keep": 1,
+                        "instance": {"image": image, "memory": 128, "networks": ["front"]}}]}))
         site.run("ann", "sf apply /srv/ann/lab.json")
         site.run("system", "sf namespace reach bob internet")
         site.run("bob", f"sf instance create old {image} {SMALL}; sf instance delete old")

@@ -14,6 +14,7 @@ namespace {
 
 using OtherHosts = std::map<IpAddress, std::set<net::Mac>>;
 
+constexpr net::Mac kNoMac = {};
 constexpr std::chrono::seconds kConflictPeriod{10};
 constexpr std::chrono::minutes kQuietPeriod{10};
 /// A conflict ends after so many probes without an answer, which outlast a takeover over there.
@@ -38,7 +39,7 @@ Result<OtherHosts> FindOtherHosts(const net::WantedEgress& egress, std::set<IpAd
   const net::Link nic = TRY(netlink.FindLink(egress.nic));
   const auto all_own = TRY(netlink.Addresses());
   const auto own = std::ranges::find(all_own, nic.index, &net::LinkAddress::link);
-  if (nic.mac == net::Mac() || own == all_own.end()) return OtherHosts();
+  if (nic.mac == kNoMac || own == all_own.end()) return OtherHosts();
   // A router with proxy ARP answers for all addresses, including this one, which no cluster uses.
   const IpAddress unused = egress.floating.network();
   addresses.insert(unused);
@@ -164,7 +165,7 @@ std::string AddressWatch::conflicts() const {
   std::vector<std::string> named;
   for (const auto& [address, state] : addresses_) {
     // The first answer may come from the previous network node, which is about to stop.
-    if (state.other == net::Mac() || (state.answers < 2 && !state.is_held)) continue;
+    if (state.other == kNoMac || (state.answers < 2 && !state.is_held)) continue;
     named.push_back(fmt::format("{} at {:02x}{}", ToString(address), fmt::join(state.other, ":"),
                                 state.is_held ? " (not used here)" : ""));
   }

@@ -30,10 +30,10 @@ bool MayCloseOrStop(const Instance& before, const Instance& after, const NodeId&
 }
 
 bool MayCloseOrStopInstance(const Picture& before, const Picture& after, const NodeId& self) {
-  static const Instance kDeleted{};
+  static const Instance deleted{};
   return std::ranges::any_of(after.instances.ChangedSince(before.instances), [&](const auto& id) {
     if (!before.instances.contains(id)) return false;
-    const Instance& now = after.instances.contains(id) ? *after.instances.at(id) : kDeleted;
+    const Instance& now = after.instances.contains(id) ? *after.instances.at(id) : deleted;
     return MayCloseOrStop(*before.instances.at(id), now, self);
   });
 }

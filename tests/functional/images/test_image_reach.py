@@ -74,7 +74,8 @@ class ImageReach(SfCommands, ThreeNodes):
     def assert_refused(self, record: dict) -> None:
         self.assertEqual("error", record["state"], record)
         self.assertIn(REFUSAL, record["error_message"])
-        self.assertEqual([], [one for one in self.tenant.call("GET", "/artifacts") if one["index"] and not one["shared"]])
+        artifacts = self.tenant.call("GET", "/artifacts")
+        self.assertEqual([], [one for one in artifacts if one["index"] and not one["shared"]])
 
     def test_a_new_namespace_copies_the_list_of_the_cluster(self) -> None:
         def reach_of(client: Client) -> list[str] | None:

@@ -332,4 +332,5 @@ class Lan(SfCommands, LanNodes):
         self.sf("apply", "--adopt", str(file))
         self.assertEqual(made["uuid"], self.client.call("GET", "/networks/lan")["uuid"])
         without_bridge = {key: made[key] for key in ("name", "netblock", "provide_dhcp", "provide_nat")}
-        self.assertIn("bridge br0", self.admin.refused(409, "PUT", "/networks/lan", {**without_bridge, "replace": True}))
+        self.assertIn("bridge br0",
+                      self.admin.refused(409, "PUT", "/networks/lan", {**without_bridge, "replace": True}))

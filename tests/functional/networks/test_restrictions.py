@@ -38,7 +38,8 @@ class Restrictions(SfTest):
                       self.fails(REFUSED, "network", "create", "no", "--isolated", "--any-address"))
         self.assertIn("isolated cannot be combined with bridge", self.admin.refused(400, "POST", "/networks", {
             "name": "no", "netblock": "10.2.0.0/24", "bridge": "br0", "range": "10.2.0.8-10.2.0.9", "isolated": True}))
-        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach", {"reach": ["internet", "10.0.5.0/24"]})
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/reach",
+                        {"reach": ["internet", "10.0.5.0/24"]})
         self.assertRegex(self.sf("network", "create", "jobs", "--isolated", "--reach", "internet,10.0.5.7"),
                          "(?s)May reach: +10.0.5.7/32,internet.*Isolated: +true")
         self.assertIn("is isolated", self.fails(REFUSED, "network", "add-routed", "jobs"))

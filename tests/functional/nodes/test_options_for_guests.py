@@ -52,7 +52,8 @@ class OwnStart(NodeTest):
         self.bed.run("h2", "sh", "-ec", f"mkdir -p /etc/apparmor.d/libvirt; touch {ours} {foreign}")
         self.addCleanup(self.bed.run, "h2", "rm", "-f", ours, foreign)
         self.client.delete(uuid)
-        self.assertEqual([foreign], self.bed.run("h2", "find", "/etc/apparmor.d/libvirt", "-name", f"*{uuid[8:]}").split())
+        left = self.bed.run("h2", "find", "/etc/apparmor.d/libvirt", "-name", f"*{uuid[8:]}")
+        self.assertEqual([foreign], left.split())
 
 
 class OnXfs(ThreeNodes):
