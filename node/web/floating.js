@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is open at a floating address, and to whom.
+// Shows and asks which ports a floating address admits, and from which sources.
 
 import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
