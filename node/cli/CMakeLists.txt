@@ -20,6 +20,7 @@ sf_library(sf_cli
   files/pack.cc
   files/pending_file.cc
   files/replaced_files.cc
+  files/stored_images.cc
   files/transfer.cc
   files/tree_writer.cc
   files/unpack.cc
@@ -58,6 +59,11 @@ sf_library(sf_cli
   ssh/ssh_command.cc
   ssh/ssh_hosts.cc
   ssh/ssh_keys.cc
+  ssh/ssh_log.cc
+  ssh/ssh_session.cc
+  tunnels/guest_stream.cc
+  tunnels/local_port.cc
+  tunnels/standard_streams.cc
   verbs/agent.cc
   verbs/agent_execute.cc
   verbs/agent_files.cc
@@ -90,10 +96,8 @@ sf_library(sf_cli
   verbs/rebuild.cc
   verbs/remove_key.cc
   verbs/run.cc
-  verbs/ssh.cc
   verbs/ssh_config.cc
   verbs/status.cc
-  verbs/stored_images.cc
   verbs/streams.cc
   verbs/tag_selection.cc
   verbs/tags.cc

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "node/cli/files/guest_files.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/cli/files/unpack.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 // Folders travel to and from a guest as tar archives.
 namespace sf::cli {

@@ -11,10 +11,10 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/files/file_tree.h"
+#include "node/cli/files/stored_images.h"
 #include "node/cli/files/transfer.h"
 #include "node/cli/run/fresh_machine.h"
 #include "node/cli/run/take_member.h"
-#include "node/cli/verbs/stored_images.h"
 
 namespace sf::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "node/cli/ssh/dialogue.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

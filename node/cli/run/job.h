@@ -10,7 +10,7 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/files/file_tree.h"
 #include "node/cli/run/environment.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

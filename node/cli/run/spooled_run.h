@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/cli/client.h"
-#include "node/cli/verbs/streams.h"
+#include "node/cli/tunnels/guest_stream.h"
 #include "node/types/instance_view.h"
 #include "node/types/login.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "node/cli/files/file_tree.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "node/base/file.h"
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 namespace sf::cli {
 

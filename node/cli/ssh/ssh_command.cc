@@ -16,8 +16,8 @@
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/ssh/ssh_session.h"
 #include "node/cli/verbs/agent.h"
-#include "node/cli/verbs/ssh.h"
 #include "node/types/endpoints/instances.h"
 
 namespace sf::cli {

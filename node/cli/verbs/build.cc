@@ -13,6 +13,7 @@
 
 #include "node/base/text.h"
 #include "node/base/uuid.h"
+#include "node/cli/files/stored_images.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/run/build_input.h"
 #include "node/cli/run/build_recipe.h"
@@ -20,7 +21,6 @@
 #include "node/cli/run/outage.h"
 #include "node/cli/run/spooled_run.h"
 #include "node/cli/scripts/scripts.h"
-#include "node/cli/verbs/stored_images.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/instance.h"

@@ -11,9 +11,9 @@
 
 #include "node/base/text.h"
 #include "node/cli/files/download.h"
+#include "node/cli/files/stored_images.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/verbs/stored_images.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/images.h"
 

@@ -5,10 +5,10 @@
 
 #include "node/base/number.h"
 #include "node/base/typed_value.h"
+#include "node/cli/files/stored_images.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/named_snapshots.h"
-#include "node/cli/verbs/stored_images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
 

@@ -11,6 +11,7 @@
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_hosts.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/tunnels/standard_streams.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 

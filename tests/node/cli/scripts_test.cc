@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/scripts/scripts.h"
 
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 #include "templates/builtin_texts.h"
 #include "tests/catch.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 #include <algorithm>
 #include <cstdlib>

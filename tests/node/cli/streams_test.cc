@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/verbs/streams.h"
+#include "node/cli/tunnels/standard_streams.h"
 #include "tests/catch.h"
 
 namespace sf::cli {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/verbs/stored_images.h"
+#include "node/cli/files/stored_images.h"
 
 #include <algorithm>
 #include <filesystem>

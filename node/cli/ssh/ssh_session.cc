@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/verbs/ssh.h"
+#include "node/cli/ssh/ssh_session.h"
 
 #include <fcntl.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 #include "node/base/file.h"
@@ -19,31 +18,6 @@
 
 namespace sf::cli {
 namespace {
-
-constexpr std::size_t kLongestLog = 16 << 20;
-
-bool Mentions(const std::string& log, std::string_view text) {
-  return log.find(text) != std::string::npos;
-}
-
-bool ShowsExitStatus(const std::string& log, int status) {
-  return Mentions(log, fmt::format("debug1: Exit status {}", status)) ||
-         Mentions(log, fmt::format("Received exit status from master {}", status));
-}
-
-/// Returns the last message in a log of ssh that is not for debugging.
-std::string LastError(const std::string& log) {
-  std::string last = "the connection was closed";
-  std::istringstream lines(log);
-  for (std::string line; std::getline(lines, line);) {
-    for (const char* const other :
-         {"debug", "OpenSSH", "Authenticated", "Transferred", "Bytes", "Warning"}) {
-      if (line.starts_with(other)) line.clear();
-    }
-    if (!Trimmed(line).empty()) last = Trimmed(line);
-  }
-  return last;
-}
 
 std::string WithEndMarker(const std::string& script, const std::string& marker) {
   if (marker.empty()) return script;
@@ -151,9 +125,8 @@ Result<std::string> SshSession::JoinShared(std::vector<std::string>& words, cons
   return socket;
 }
 
-void SshSession::CheckHasJoined(const std::string& socket, int status, const std::string& log) {
-  if (!shared_ || socket.empty() || status != kSshFailed || Mentions(log, "master session id"))
-    return;
+void SshSession::CheckHasJoined(const std::string& socket, int status, const SshLog& log) {
+  if (!shared_ || socket.empty() || status != kSshFailed || log.ShowsSharedSession()) return;
   if (SharedConnection::IsAlive(socket)) shared_->GiveUp();
 }
 
@@ -202,7 +175,7 @@ Result<std::unique_ptr<Dialogue>> SshSession::TryToTalk(const std::string& scrip
   auto dialogue = TRY(Dialogue::Start(words));
   if (TRY(dialogue->Exchange("", kBegun, check))) return dialogue;
   const int status = TRY(dialogue->ssh().Wait(check));
-  const std::string log = ReadWhole(log_file.path(), kLongestLog).value_or("");
+  const SshLog log(log_file.path());
   CheckHasJoined(socket, status, log);
   auto failure = WhyNotBegun(status, log, dialogue->answer() + dialogue->errors());
   if (failure.value().code == Code::kUnavailable) failure.value().code = Code::kNotReady;
@@ -239,7 +212,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   const int status = TRY(ssh->Wait(check));
   TRY(options_.check());
 
-  const std::string log = ReadWhole(log_file.path(), kLongestLog).value_or("");
+  const SshLog log(log_file.path());
   if (!relay.has_begun()) {
     CheckHasJoined(socket, status, log);
     return WhyNotBegun(status, log, relay.greeting());
@@ -250,9 +223,9 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
       streams.terminal
           ? status != kSshFailed || (why.empty() && log.empty() &&
                                      (socket.empty() || SharedConnection::IsAlive(socket)))
-          : ShowsExitStatus(log, status);
+          : log.ShowsExitStatus(status);
   if (has_ended && relay.is_complete()) return status;
-  return Fail(Code::kUnavailable, "connection lost: {}", why.empty() ? LastError(log) : why);
+  return Fail(Code::kUnavailable, "connection lost: {}", why.empty() ? log.LastError() : why);
 }
 
 // The client of OpenSSH cannot send a signal, so this takes a second session.
@@ -266,7 +239,7 @@ bool SshSession::PassSignal(const std::string& greeting) {
              {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 
-tl::unexpected<Error> SshSession::WhyNotBegun(int status, const std::string& log,
+tl::unexpected<Error> SshSession::WhyNotBegun(int status, const SshLog& log,
                                               std::string_view output) {
   if (status != kSshFailed) {
     const std::string_view said = Trimmed(output);
@@ -276,14 +249,13 @@ tl::unexpected<Error> SshSession::WhyNotBegun(int status, const std::string& log
         options_.user, said.empty() ? "" : ". Guest output: ", said);
   }
   std::string why = broken_.Take();
-  if (why.empty()) why = LastError(log);
-  if (Mentions(log, "Entering interactive session") || Mentions(log, "master session id"))
-    return Fail(Code::kUnavailable, "connection lost: {}", why);
-  if (Mentions(log, "Host key verification failed")) {
+  if (why.empty()) why = log.LastError();
+  if (log.ShowsSession()) return Fail(Code::kUnavailable, "connection lost: {}", why);
+  if (log.ShowsWrongHostKey()) {
     return Fail(Code::kForbidden, "the guest's host key does not match the one {}",
                 trusts_first_ ? "first seen" : "it reported");
   }
-  if (!Mentions(log, "Permission denied")) return Fail(Code::kNotReady, "cannot log in: {}", why);
+  if (!log.ShowsRejectedKey()) return Fail(Code::kNotReady, "cannot log in: {}", why);
   // A guest that has reported nothing may not have read its keys yet.
   return Fail(trusts_first_ ? Code::kNotReady : Code::kUnauthorized,
               "cannot log in: the guest rejected the key for {}", options_.user);

@@ -17,7 +17,8 @@
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/shared_connection.h"
-#include "node/cli/verbs/streams.h"
+#include "node/cli/ssh/ssh_log.h"
+#include "node/cli/tunnels/local_port.h"
 
 namespace sf::cli {
 
@@ -103,7 +104,7 @@ class SshSession {
   /// Makes `words` use the shared connection, and returns its socket. It is empty if there is none.
   Result<std::string> JoinShared(std::vector<std::string>& words, const Check& check);
   /// Takes the result of an ssh that has not begun its script. Stops sharing if it could not join.
-  void CheckHasJoined(const std::string& socket, int status, const std::string& log);
+  void CheckHasJoined(const std::string& socket, int status, const SshLog& log);
   /// Repeats `attempt` while it returns kNotReady, within the patience.
   template <class Attempt>
   auto UntilLoggedIn(const Attempt& attempt) -> decltype(attempt());
@@ -111,7 +112,7 @@ class SshSession {
   Result<int> Try(const std::string& script, const Streams& streams);
   /// Sends the held signal to the script that has printed `greeting`. Returns whether it arrived.
   bool PassSignal(const std::string& greeting);
-  tl::unexpected<Error> WhyNotBegun(int status, const std::string& log, std::string_view output);
+  tl::unexpected<Error> WhyNotBegun(int status, const SshLog& log, std::string_view output);
 
   const ApiClient& client_;
   std::mutex asking_;
