@@ -8,6 +8,7 @@
 #include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/storage_id.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/daemon/replica_service.h"
@@ -60,7 +61,9 @@ std::vector<std::string> LocalCopy::Others() const {
 bool LocalCopy::IsListed() const { return std::ranges::count(Hosts(), ip) > 0; }
 
 bool LocalCopy::IsReplaced() const {
-  return !IsListed() && std::ranges::all_of(Hosts(), DatabaseRuns);
+  // The other replicas close their port to the machine of a deleted node.
+  return !IsListed() && (Exists(folder.parent_path() / kRefusalFile) ||
+                         std::ranges::all_of(Hosts(), DatabaseRuns));
 }
 
 Result<void> LocalCopy::CheckDisk(std::uint64_t extra_bytes) const {

@@ -36,7 +36,7 @@ struct LocalCopy {
   std::vector<std::string> Hosts() const;
   std::vector<std::string> Others() const;
   bool IsListed() const;
-  /// Returns whether this host is no longer in the list, and the hosts in the list run.
+  /// Returns whether this host is no longer in the list, and the cluster goes on without it.
   bool IsReplaced() const;
   /// Fails if the disk is full or unwritable, or would be full with `extra_bytes` more.
   Result<void> CheckDisk(std::uint64_t extra_bytes = 0) const;
