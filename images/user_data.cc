@@ -46,7 +46,9 @@ UserData MendUserData(std::string bytes) {
     made.text.erase(0, begin);
   }
   // YAML accepts both line ends, but FreeBSD's nuageinit needs a first line without "\r".
-  if (first.ends_with('\r') && (first.starts_with("#!") || first.starts_with("#cloud-config"))) {
+  // A template is a script or a cloud-config, too.
+  if (first.ends_with('\r') && (first.starts_with("#!") || first.starts_with("#cloud-config") ||
+                                first.starts_with("## template:"))) {
     ReplaceLineEnds(made.text);
     made.notes.emplace_back("replaced the line ends of Windows");
   }

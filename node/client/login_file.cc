@@ -38,8 +38,11 @@ Result<json> ReadObject(const fs::path& path) {
   auto text = ReadWhole(path);
   if (!text && text.error().code == Code::kNotFound) return json::object();
   if (!text) return tl::unexpected(text.error());
-  json object = json::parse(ToUtf8(*std::move(text)), nullptr, false);
+  const std::string utf8 = ToUtf8(*std::move(text));
+  json object = json::parse(utf8, nullptr, false);
   if (object.is_object()) return object;
+  if (object.is_discarded())
+    return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(), FindJsonError(utf8));
   return Fail(Code::kInvalid, "{} is not a JSON object: move it aside and log in again",
               path.string());
 }

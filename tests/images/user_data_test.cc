@@ -42,6 +42,8 @@ TEST_CASE("UserData: text from another system is repaired, and a note names the 
     CHECK(made.notes.size() == 1);
   }
   CHECK(MendUserData(Utf16("#!/bin/sh\r\necho ready\r\n")).text == script);
+  CHECK(MendUserData("## template: jinja\r\n#!/bin/sh\r\necho ready\r\n").text ==
+        "## template: jinja\n" + script);
   // nuageinit expects a first line of exactly "#cloud-config".
   CHECK(MendUserData("#cloud-config\r\npackages: [vim]\r\n").text ==
         "#cloud-config\npackages: [vim]\n");

@@ -20,6 +20,13 @@ bool TakeParts(std::string& text, const char* format, std::tm& parts) {
   return true;
 }
 
+/// strptime() takes any day up to the 31st.
+bool IsInCalendar(std::tm date) {
+  const int day = date.tm_mday;
+  ::timegm(&date);
+  return date.tm_mday == day;
+}
+
 /// Returns the seconds by which `zone` is ahead of UTC: "z", "utc", "+01", "+0100" or "+01:00".
 std::optional<int> OffsetOf(std::string zone) {
   if (zone == "z" || zone == "utc" || zone == "gmt") return 0;
@@ -67,6 +74,7 @@ std::optional<Moment> ReadMoment(std::string_view text, std::time_t now) {
   if (is_yesterday) --parts.tm_mday;
   const bool has_date =
       is_yesterday || TakeParts(rest, "today", parts) || TakeParts(rest, "%Y-%m-%d", parts);
+  if (has_date && !is_yesterday && !IsInCalendar(parts)) return std::nullopt;
   const bool has_blank = rest.starts_with(' ');
   if (has_date) TakeParts(rest, "t", parts);
   const bool has_time = TakeParts(rest, " %H:%M", parts);

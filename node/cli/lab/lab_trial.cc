@@ -27,7 +27,7 @@ bool WaitsForImage(const Error& error) {
 /// The node ends a download that makes no progress, so this wait has an end.
 Result<std::vector<StepOutcome>> AskForDryRun(ApiClient& client, const Document& file,
                                               const DryRunRequest& request) {
-  Progress progress;
+  Progress progress(kNothingChanged);
   // A node reports the failure of an earlier download, which may be old, and then tries again. So a
   // refusal for an image counts only when it comes for the second time.
   std::set<std::string> refused;

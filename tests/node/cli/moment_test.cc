@@ -42,7 +42,8 @@ TEST_CASE("ReadMoment: it reads times as people write them, and as sf prints the
   CHECK(SecondsOf("yesterday 07:47") == kMorning - 86400);
   CHECK(SecondsOf("2026-12-25") == SecondsOf("yesterday"));
   CHECK(SecondsOf("2026-10-25 02:30:00 CET") - SecondsOf("2026-10-25 02:30:00 CEST") == 3600);
-  for (const char* const text : {"", "2h", "2026-12-26 07:47 PST", "2026-13-01", "soon"})
+  for (const char* const text :
+       {"", "2h", "2026-12-26 07:47 PST", "2026-13-01", "2026-11-31", "2027-02-29", "soon"})
     CHECK(SecondsOf(text) == -1);
 }
 
