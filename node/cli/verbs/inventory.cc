@@ -2,6 +2,9 @@
 // sf inventory: the instances of a namespace, for Ansible.
 #include <algorithm>
 #include <cctype>
+#include <compare>
+#include <functional>
+#include <map>
 
 #include "node/base/text.h"
 #include "node/cli/args/verb.h"
@@ -13,21 +16,56 @@
 #include "node/types/endpoints/groups.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/login.h"
+#include "node/types/tags.h"
 
 namespace sf::cli {
 namespace {
 
 using nlohmann::json;
 
-/// Ansible wants the names of groups to be identifiers, in any script, and has two groups of its
-/// own.
-std::string GroupName(std::string name) {
-  std::ranges::replace_if(
-      name, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0; }, '_');
-  const bool taken = name == "all" || name == "ungrouped";
-  return taken || name.empty() || std::isdigit(static_cast<unsigned char>(name.front())) != 0
-             ? "_" + name
-             : name;
+bool FitsIdentifier(char c) {
+  const auto byte = static_cast<unsigned char>(c);
+  return byte >= 0x80 || std::isalnum(byte) != 0;
+}
+
+/// The instances with one tag, or the members of one group.
+struct HostGroup {
+  std::string kind;
+  std::string name;
+
+  auto operator<=>(const HostGroup&) const = default;
+
+  /// Ansible wants identifiers, in any script. No other group has this one, and no host, because
+  /// the names of those have no underscores.
+  std::string FullName() const {
+    std::string full = kind + "_";
+    for (const char c : name)
+      full += FitsIdentifier(c) ? std::string(1, c) : fmt::format("_{:02x}", int{c});
+    return full;
+  }
+
+  /// Ansible has the groups `all` and `ungrouped` itself.
+  std::string ShortName() const {
+    std::string plain = name;
+    std::ranges::replace_if(plain, std::not_fn(&FitsIdentifier), '_');
+    const bool needs_prefix = plain.empty() || plain == "all" || plain == "ungrouped" ||
+                              std::isdigit(static_cast<unsigned char>(plain.front())) != 0;
+    return needs_prefix ? "_" + plain : plain;
+  }
+};
+
+/// Each group also gets its short name, unless that would mean something else, too.
+void AddGroups(const std::map<HostGroup, json>& groups, json& all) {
+  std::map<std::string, int> uses;
+  for (const auto& host : all["hosts"].items()) ++uses[host.key()];
+  for (const auto& [group, hosts] : groups) {
+    ++uses[group.FullName()];
+    ++uses[group.ShortName()];
+  }
+  for (const auto& [group, hosts] : groups) {
+    all["children"][group.FullName()]["hosts"] = hosts;
+    if (uses[group.ShortName()] == 1) all["children"][group.ShortName()]["hosts"] = hosts;
+  }
 }
 
 /// The arguments of ssh contain no key of the API: the sf that ssh starts finds its own.
@@ -50,20 +88,22 @@ json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& 
 }
 
 Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style style) {
-  std::map<std::string, json> groups;
+  std::map<std::string, std::string> group_names;
   for (const GroupView& group :
        TRY(client.Call(endpoints::kListGroups, {}, In<ListScope>(client.name_space()))))
-    groups[group.uuid] = group.name;
+    group_names[group.uuid] = group.name;
   json all = {{"hosts", json::object()}};
+  std::map<HostGroup, json> groups;
   for (const auto& [name, guest] : TRY(ListSshHosts(client))) {
     const InstanceView& instance = guest.instance;
     all["hosts"][name] = HostVariables(client, instance.uuid, guest.login);
-    json tags = instance.metadata.value("tags", json::array());
-    tags.push_back(groups[instance.group_uuid.value_or("")]);
-    for (const json& tag : tags) {
-      if (tag.is_string()) all["children"][GroupName(tag)]["hosts"][name] = json::object();
-    }
+    for (const std::string& tag : TagsOf(instance.metadata))
+      groups[{"tag", std::string(Trimmed(tag))}][name] = json::object();
+    if (const auto group = group_names.find(instance.group_uuid.value_or(""));
+        group != group_names.end())
+      groups[{"group", group->second}][name] = json::object();
   }
+  AddGroups(groups, all);
   const json inventory = {{"all", all}};
   return Outcome{style == Style::kJson ? JsonText(inventory) + "\n" : ToYaml(inventory)};
 }
