@@ -7,7 +7,9 @@ sf_embed(ScriptTexts ${scripts} ${script_paths})
 
 sf_library(sf_cli
   args/completion.cc
+  args/confirmation.cc
   args/flag_errors.cc
+  args/global_flags.cc
   args/moment.cc
   args/secret_file.cc
   args/typed_words.cc
@@ -38,13 +40,15 @@ sf_library(sf_cli
   lab/yaml_reader.cc
   lab/yaml_writer.cc
   output/boot_verdict.cc
+  output/exit_status.cc
   output/output.cc
+  output/present.cc
   output/progress.cc
   output/terminal.cc
   output/terminal_views.cc
   output/namespace_views.cc
   output/view_parts.cc
-  perform.cc
+  runner.cc
   run/build_input.cc
   run/build_recipe.cc
   run/environment.cc

@@ -9,6 +9,7 @@
 
 #include "node/base/line_end.h"
 #include "node/base/release.h"
+#include "node/cli/args/global_flags.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/output/terminal.h"
 #include "node/help/help.h"
@@ -23,7 +24,7 @@ unavailable; 6 not ready, or timed out. `run`, `ssh` and `instance execute` exit
 their command.
 
 Settings come from the flags, SHAKENFIST_API_URL, _NAMESPACE, _KEY, _CACERT and _ASYNC, ~/.shakenfist
-and /etc/sf/shakenfist.json, in this order. ls, rm and start mean list, delete and poweron.
+and /etc/sf/shakenfist.json, in this order. ls and rm mean list and delete.
 
 Example:
   sf login https://192.0.2.11:13000
@@ -41,7 +42,7 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
      "invite limit "
      "drain undrain "
      "delete "},
-    {"Power", " poweron stop poweroff reboot pause unpause "},
+    {"Power", " start stop poweroff reboot pause unpause "},
     {"Network", " publish unpublish ports float defloat forward interfaces add-interface "},
     {"More", ""}};
 
@@ -49,27 +50,19 @@ constexpr std::string_view kCommonFlags =
     " cpus memory disk network sshkey userdata password device windows delete-after tag in out env "
     "snapshot from keep ready ";
 
+using Options = std::vector<std::pair<const Parameter*, CLI::Option*>>;
+
 struct VerbOptions {
   const Verb* verb;
   CLI::App* app;
-  std::vector<std::pair<const Parameter*, CLI::Option*>> options;
+  Options options;
 };
 
 /// CLI11 fills this in while it parses.
 struct Parser {
   CommandLine line;
+  Options globals;
   std::vector<VerbOptions> verbs;
-  bool json = false;
-  bool simple = false;
-  bool pretty = false;
-  bool uuids = false;
-
-  Style style() const {
-    Style style = json ? Style::kJson : simple ? Style::kSimple : Style::kPretty;
-    if (!simple) style.columns = TerminalColumns();
-    style.uuids = uuids;
-    return style;
-  }
 };
 
 CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
@@ -96,16 +89,15 @@ bool IsRare(const Verb& verb, const Parameter& parameter) {
 CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& verb, Parser& parser) {
   CLI::App* const app = noun_app.add_subcommand(std::string(verb.name), std::string(verb.help));
   std::string calls;
-  for (const Call& call : verb.calls) {
-    calls +=
-        fmt::format("{}{} {}", calls.empty() ? "" : ", ", call.endpoint.method, call.endpoint.path);
-  }
+  for (const endpoints::Operation& call : verb.calls)
+    calls += fmt::format("{}{} {}", calls.empty() ? "" : ", ", call.method, call.path);
   app->footer(fmt::format("API: {}\n\nExample:\n  {} {}", calls, before, verb.example));
   VerbOptions typed{&verb, app, {}};
   for (const Parameter& parameter : verb.parameters) {
     if (parameter.type == Type::kCommand) continue;
     CLI::Option* const option = AddParameter(*app, parameter);
     if (IsRare(verb, parameter)) option->group("More options");
+    if (parameter.is_hidden) option->group(help::kHidden);
     typed.options.emplace_back(&parameter, option);
   }
   if (verb.TakesSeveral()) {
@@ -125,39 +117,12 @@ void AddNoun(CLI::App& app, const Noun& noun, Parser& parser) {
     for (const Verb& verb : noun.verbs) {
       const bool fits =
           names.empty() || names.find(fmt::format(" {} ", verb.name)) != std::string_view::npos;
-      if (fits && added.insert(verb.name).second)
-        AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, parser)
-            ->group(verb.is_saved ? help::kInternal : title);
+      if (!fits || !added.insert(verb.name).second) continue;
+      const char* const group = verb.is_saved ? help::kInternal : title;
+      AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, parser)
+          ->group(verb.is_hidden ? help::kHidden : group);
     }
   }
-}
-
-void AddGlobalFlags(CLI::App& app, Parser& parser) {
-  app.add_option(
-         "--apiurl", parser.line.flags.url,
-         "URL of any node's API, like https://192.0.2.11:13000; separate several with commas")
-      ->type_name("URL");
-  app.add_option(
-         "--namespace", parser.line.flags.name_space,
-         "namespace to log in to, or to act in if you have the key of system or of its parent")
-      ->type_name("NAME");
-  app.add_option(
-      "--key", parser.line.flags.key,
-      "key of the namespace. Other users can see it on the command line: use sf login instead");
-  app.add_option("--cacert", parser.line.flags.cacert,
-                 "CA certificates (PEM) to trust in addition to the system's")
-      ->type_name("FILE");
-  app.add_flag("--local", parser.line.flags.local,
-               "as root on a node: use the node's local socket; needs no URL or key");
-  app.add_option("--async,--async-strategy", parser.line.flags.async,
-                 "how long to wait for a change: continue (not at all), pause (60 s, the "
-                 "default) or block (an hour)");
-  app.add_flag("--json", parser.json, "print the server's response; indented on a terminal");
-  app.add_flag("--simple", parser.simple,
-               "output for scripts: key:value pairs and comma-separated lists");
-  app.add_flag("--pretty", parser.pretty, "human-readable output (the default)");
-  app.add_flag("--uuid", parser.uuids, "also show UUIDs in tables on a terminal");
-  app.set_version_flag("--version", "sf " + ThisRelease(), "print the version");
 }
 
 void AddAll(CLI::App& app, Parser& parser) {
@@ -165,7 +130,10 @@ void AddAll(CLI::App& app, Parser& parser) {
   // Otherwise CLI11 2.7 refuses an argument "key" beside --key, as ambiguous in its config files.
   app.option_defaults()->configurable(false);
   app.require_subcommand(1);
-  AddGlobalFlags(app, parser);
+  for (const Parameter& flag : GlobalFlags())
+    parser.globals.emplace_back(&flag, AddParameter(app, flag));
+  app.set_version_flag("--version", "sf " + ThisRelease(), "the same as sf version")
+      ->group(help::kHidden);
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, parser)->group("Daily");
   for (const Noun& noun : Nouns()) {
     if (!noun.is_rare) AddNoun(app, noun, parser);
@@ -231,9 +199,9 @@ Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& wor
               empty ? "" : option.results().back());
 }
 
-Result<Arguments> Collect(const VerbOptions& typed, const std::vector<std::string>& words) {
+Result<Arguments> Collect(const Options& options, const std::vector<std::string>& words) {
   Arguments arguments;
-  for (const auto& [parameter, option] : typed.options) {
+  for (const auto& [parameter, option] : options) {
     if (option->count() == 0) continue;
     if (parameter->type == Type::kSwitch) {
       const bool on = TRY(IsOn(*option, words));
@@ -290,6 +258,29 @@ void EraseVariables(const Parser& parser, std::span<char*> arguments) {
   }
 }
 
+/// Fills in the parser's line, after CLI11 has accepted the `words`.
+Result<void> ReadParsed(Parser& parser, const CLI::App& app, const std::vector<std::string>& words,
+                        const std::vector<std::string>& command) {
+  CommandLine& line = parser.line;
+  line.name = app.get_subcommands().front()->get_name();
+  const auto typed =
+      std::ranges::find_if(parser.verbs, [](const VerbOptions& one) { return one.app->parsed(); });
+  if (typed != parser.verbs.end()) line.verb = typed->verb;
+  const Arguments globals = TRY(Collect(parser.globals, words));
+  line.flags = LoginFlagsIn(globals);
+  line.style = StyleIn(globals);
+  if (line.verb == nullptr) return {};
+  line.arguments = TRY(Collect(typed->options, words));
+  if (!command.empty()) line.arguments["command"] = command;
+  // CLI11 cannot require a guest's command, nor an object that --tag may replace.
+  if (line.verb->SelectsByTag() && Has(line.arguments, "tag")) return {};
+  for (const Parameter& parameter : line.verb->parameters) {
+    if (parameter.IsRequired() && !Has(line.arguments, parameter.Key()))
+      return tl::unexpected(UsageError(app, words, CLI::RequiredError(parameter.Key())));
+  }
+  return {};
+}
+
 void Parse(Parser& parser, std::span<char*> arguments) {
   CLI::App app("The CLI of Shaken Fist, a minimal cloud.", "sf");
   AddAll(app, parser);
@@ -300,12 +291,11 @@ void Parse(Parser& parser, std::span<char*> arguments) {
     line.help = help::Reference(app, 1, words.front());
     return;
   }
-  line.command = SplitOffCommand(words);
+  const std::vector<std::string> command = SplitOffCommand(words);
   if (const auto topic = CheckHelpTopic(words); !topic) {
     line.error = topic.error();
     return;
   }
-  line.warning = WarningAboutCommand(words);
   words = ToTableWords(words);
   try {
     app.parse(std::vector(words.rbegin(), words.rend()));  // CLI11 expects the reverse order.
@@ -323,22 +313,7 @@ void Parse(Parser& parser, std::span<char*> arguments) {
     return;
   }
   EraseVariables(parser, arguments);
-  line.name = app.get_subcommands().front()->get_name();
-  line.style = parser.style();
-  for (const VerbOptions& typed : parser.verbs) {
-    if (!typed.app->parsed()) continue;
-    line.verb = typed.verb;
-    auto collected = Collect(typed, words);
-    if (!collected) {
-      line.error = collected.error();
-      return;
-    }
-    line.arguments = *std::move(collected);
-    const std::string object = line.verb->SelectsByTag() ? line.verb->parameters.front().Key() : "";
-    if (!object.empty() && !Has(line.arguments, object) && !Has(line.arguments, "tag"))
-      line.error = UsageError(app, words, CLI::RequiredError(object));
-    return;
-  }
+  if (auto read = ReadParsed(parser, app, words, command); !read) line.error = read.error();
 }
 
 }  // namespace

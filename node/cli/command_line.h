@@ -15,7 +15,6 @@ namespace sf::cli {
 struct CommandLine {
   std::string help;  ///< The user has asked for this text, or has given no argument.
   std::optional<Error> error;
-  std::string warning;
 
   std::string name;  ///< of the noun or the command, like "instance" or "login"
   Flags flags;
@@ -23,7 +22,6 @@ struct CommandLine {
 
   const Verb* verb = nullptr;  ///< Also set with an error, if the arguments name one.
   Arguments arguments;
-  std::vector<std::string> command;  ///< A parameter of Type::kCommand gets it.
 
   // The commands that are no verbs have these.
   std::string shell, login_url, fingerprint, login_name;

@@ -11,17 +11,17 @@
 #include "node/base/release.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/flag_errors.h"
+#include "node/cli/args/global_flags.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/command_line.h"
+#include "node/cli/output/exit_status.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/perform.h"
+#include "node/cli/runner.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/login.h"
-#include "node/cli/verbs/tag_selection.h"
 #include "node/client/login_file.h"
 #include "node/client/settings.h"
-#include "node/types/endpoints/instances.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
@@ -63,8 +63,8 @@ Result<Settings> ReadSettings(const Flags& flags) {
 }
 
 int Report(const Error& error, const Verb* verb = nullptr) {
-  std::fprintf(stderr, "sf: %s\n", Printable(error.message).c_str());
-  return verb != nullptr && verb->failure != 0 ? verb->failure : ExitCodeOf(error.code);
+  const int status = ReportError(error);
+  return verb != nullptr && verb->failure != 0 ? verb->failure : status;
 }
 
 int print_error = 0;  // This is errno of the first failure.
@@ -72,79 +72,6 @@ int print_error = 0;  // This is errno of the first failure.
 void Print(const std::string& text) {
   const bool all = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
   if (!all && print_error == 0) print_error = errno;
-}
-
-/// An unknown name shows that a person meant something else, as in `delete INSTANCE SNAPSHOT`.
-Result<void> CheckAllExist(ApiClient& client, const Verb& verb, const Arguments& arguments) {
-  endpoints::Operation get = verb.calls.front().endpoint;
-  get.method = endpoints::kGet;
-  const std::string key = verb.parameters.front().Key();
-  for (const std::string& object : All(arguments, key)) {
-    const auto found = client.CallForText(get, {object}, nullptr);
-    if (found || found.error().code != Code::kNotFound) continue;
-    return Fail(
-        Code::kNotFound, "{}, so nothing was deleted{}", found.error().message,
-        key == "instance" ? "; for a snapshot: sf instance delete-snapshot INSTANCE NAME" : "");
-  }
-  return {};
-}
-
-/// Prints a line for each object of a command that has several.
-class Tally {
- public:
-  void Add(const std::string& object, const Result<int>& done) {
-    if (done) return Print(Printable(object) + ": done\n");
-    const int failure = Report({done.error().code, object + ": " + done.error().message});
-    if (status_ == 0) status_ = failure;
-  }
-  /// Returns the exit status of the first failure.
-  int status() const { return status_; }
-
- private:
-  int status_ = 0;
-};
-
-/// Runs the verb for one object after the other.
-int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nlohmann::json& body,
-            Style style) {
-  const std::string key = verb.parameters.front().Key();
-  Tally tally;
-  for (const std::string& object : std::vector(All(arguments, key))) {
-    arguments[key] = {object};
-    tally.Add(object, Perform(client, verb, arguments, body, style, &Print));
-  }
-  return tally.status();
-}
-
-/// Sends all requests before it waits for any, so that the guests of a class shut down together.
-Result<int> RunForTag(ApiClient& client, const Verb& verb, Arguments arguments) {
-  const std::string key = verb.parameters.front().Key();
-  Tally tally;
-  std::vector<std::pair<Target, std::string>> answers;
-  for (const Target& target : TRY(SelectByTag(client, verb, arguments))) {
-    auto answer = Send(client, verb.calls.front().endpoint, {target.reference}, nullptr);
-    if (answer) {
-      answers.emplace_back(target, *std::move(answer));
-    } else {
-      tally.Add(target.label, tl::unexpected(answer.error()));
-    }
-  }
-  client.ShareWait();
-  const auto finish = [&](std::string& answer) -> Result<int> {
-    const Call::Wait wait = verb.calls.front().wait;
-    if (wait != nullptr && client.patience().count() > 0) {
-      // The shared wait may be over, so the first look must not be at an old response.
-      answer = TRY(client.CallForText(endpoints::kGetInstance, {Text(arguments, key)}, nullptr));
-      TRY(wait(client, answer));
-    }
-    if (verb.follow != nullptr) TRY(verb.follow(client, arguments, answer));
-    return 0;
-  };
-  for (auto& [target, answer] : answers) {
-    arguments[key] = {target.reference};
-    tally.Add(target.label, finish(answer));
-  }
-  return tally.status();
 }
 
 client::Listener TerminalListener() {
@@ -161,28 +88,14 @@ client::Listener TerminalListener() {
 }
 
 Result<int> Run(const CommandLine& line) {
-  Verb verb = *line.verb;
-  Arguments arguments = line.arguments;
-  if (verb.adapt != nullptr) TRY(verb.adapt(verb, arguments));
-  if (!line.command.empty()) arguments["command"] = line.command;
-  const nlohmann::json body = TRY(BodyOf(verb, arguments));
-  const bool is_saved = verb.is_saved && !line.flags.url.empty();
+  const Command command = TRY(MakeCommand(*line.verb, line.arguments));
+  const bool is_saved = line.verb->is_saved && !line.flags.url.empty();
   ApiClient client(TRY(is_saved ? ReadSavedSettings(line.flags) : ReadSettings(line.flags)),
                    TerminalListener());
-  if (Has(arguments, "namespace") &&
-      std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
-    client.ActIn(Text(arguments, "namespace"));
-  if (line.verb->SelectsByTag()) {
-    if (Has(arguments, "tag")) return RunForTag(client, verb, arguments);
-    TRY(CheckLacks(arguments, {"children"}, "requires --tag"));
-  }
-  // The parser has followed the declared verb, and not the adapted one.
-  if (line.verb->TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
-    if (verb.name == "delete" && ::isatty(STDIN_FILENO) == 1 && TerminalColumns() > 0)
-      TRY(CheckAllExist(client, *line.verb, arguments));
-    return RunEach(client, verb, arguments, body, line.style);
-  }
-  return Perform(client, verb, arguments, body, line.style, &Print);
+  if (Has(line.arguments, "namespace") &&
+      std::ranges::count(command.verb.parameters, "--namespace", &Parameter::name) > 0)
+    client.ActIn(Text(line.arguments, "namespace"));
+  return Execute(client, command, line.style, &Print);
 }
 
 /// The parts of an answer that stay plain JSON can still have an unexpected type. Catching that
@@ -216,14 +129,7 @@ std::vector<std::string> NamesAt(const Flags& flags, std::string_view noun) {
 /// Answers `sf complete -- WORD...`, which the completion scripts call. CLI11 would refuse
 /// an incomplete command line.
 int PrintCandidates(const std::vector<std::string>& words) {
-  Flags flags;
-  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
-    if (words[i] == "--apiurl") flags.url = words[i + 1];
-    if (words[i] == "--namespace") flags.name_space = words[i + 1];
-    if (words[i] == "--key") flags.key = words[i + 1];
-    if (words[i] == "--cacert") flags.cacert = words[i + 1];
-    if (words[i] == "--local") flags.local = true;
-  }
+  const Flags flags = LoginFlagsIn(GlobalFlagsAmong(words));
   for (const std::string& candidate :
        Complete(words, [&](std::string_view noun) { return NamesAt(flags, noun); })) {
     fmt::print("{}\n", candidate);
@@ -231,26 +137,21 @@ int PrintCandidates(const std::vector<std::string>& words) {
   return 0;
 }
 
+/// Runs a command that is not in the table of verbs, and returns its output.
+Result<std::string> RunOwnCommand(const CommandLine& line) {
+  if (line.name == "version") return fmt::format("sf {}\n", ThisRelease());
+  if (line.name == "completion") return CompletionScript(line.shell);
+  const Environment environment = ReadEnvironment();
+  if (line.name == "use") return UseLogin(line.login_name, environment);
+  if (line.name == "logout") return LogOut(line.login_name, environment);
+  return LogIn(line.login_url, line.fingerprint, line.flags, environment);
+}
+
 int Dispatch(const CommandLine& line) {
-  const std::string& noun = line.name;
-  if (noun == "version") {
-    fmt::print("sf {}\n", ThisRelease());
-    return 0;
-  }
-  if (noun == "completion") {
-    const auto script = CompletionScript(line.shell);
-    if (!script) return Report(script.error());
-    fmt::print("{}", *script);
-    return 0;
-  }
-  if (noun == "login" || noun == "logout" || noun == "use") {
-    const Environment environment = ReadEnvironment();
-    const auto done = noun == "use" ? UseLogin(line.login_name, environment)
-                      : noun == "logout"
-                          ? LogOut(line.login_name, environment)
-                          : LogIn(line.login_url, line.fingerprint, line.flags, environment);
-    if (!done) return Report(done.error());
-    Print(*done);
+  if (line.verb == nullptr) {
+    const auto text = RunOwnCommand(line);
+    if (!text) return Report(text.error());
+    Print(Render(RawText(), line.style, *text));
     return 0;
   }
   const auto done = RunGuarded(line);
@@ -278,7 +179,6 @@ int Main(int argc, char** argv) {
     return line.error ? kExitUsage : 0;
   }
   if (line.error) return Report(*line.error, line.verb);
-  if (!line.warning.empty()) Warn(line.warning);
   return Dispatch(line);
 }
 

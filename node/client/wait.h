@@ -32,7 +32,8 @@ Result<void> Watch(ApiClient& client, const endpoints::Endpoint<Request, View>& 
   Elapsed answered{};
   bool is_first = true;
   return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
-    if (std::exchange(is_first, false)) return look(waited);
+    // A shared wait may have begun long ago, and must not time out on an old view.
+    if (std::exchange(is_first, false) && waited < std::chrono::seconds(1)) return look(waited);
     const auto next = client.CallForText(endpoint, names, nullptr, {.text = text});
     if (next) {
       view = TRY(ParseAnswer<View>(*next));

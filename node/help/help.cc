@@ -37,8 +37,9 @@ std::string FullName(const CLI::App& app) {
 
 std::vector<const CLI::App*> CommandsOf(const CLI::App& app) {
   auto commands = app.get_subcommands([](const CLI::App*) { return true; });
-  std::stable_partition(commands.begin(), commands.end(),
-                        [](const CLI::App* command) { return command->get_group() != kInternal; });
+  for (const char* const last : {kInternal, kHidden})
+    std::stable_partition(commands.begin(), commands.end(),
+                          [&](auto* one) { return one->get_group() != last; });
   return commands;
 }
 
@@ -120,6 +121,7 @@ std::string HelpText(const CLI::App& program) {
   const CLI::App* app = &program;
   while (!app->get_subcommands().empty()) app = app->get_subcommands().front();
   Page page = Describe(*app);
+  std::erase_if(page.lists, [](const List& list) { return list.title == kHidden; });
   std::string text = "print this help";
   if (app != &program)
     text += fmt::format("; {} --help lists the global options", program.get_name());

@@ -39,7 +39,7 @@ std::string HowToRenewNetworkSettings(const InstanceSpec& spec) {
   return fmt::format(
       "if it is running and has cloud-init, run: sf instance execute {0} 'rm -f "
       "/var/lib/cloud/instance/obj.pkl /var/lib/cloud/data/instance-id' && sf instance stop {0} && "
-      "sf instance poweron {0}",
+      "sf instance start {0}",
       ReferenceTo(spec.name_space.value, spec.name));
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "node/cli/args/global_flags.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/scripts/scripts.h"
@@ -26,21 +27,16 @@ struct Given {
   const Verb* verb = nullptr;
   std::size_t places = 0;           ///< parameters before the word, without flags
   const Parameter* flag = nullptr;  ///< the word is the value of this flag
-  bool other_value = false;         ///< the word is the value of one of kValueFlags
+  bool other_value = false;         ///< the word is the value of a global flag
   std::string other_command = {};   ///< the only word, if the table of verbs lacks it
   bool lost = false;                ///< there is an unknown noun or verb
 };
 
 void TakeFlag(const std::string& word, Given& given) {
-  if (given.verb != nullptr) {
-    for (const Parameter& parameter : given.verb->parameters) {
-      if (!parameter.IsFlag() || !parameter.HasName(word)) continue;
-      if (parameter.type != Type::kSwitch) given.flag = &parameter;
-      return;
-    }
-  }
-  given.other_value =
-      std::find(std::begin(kValueFlags), std::end(kValueFlags), word) != std::end(kValueFlags);
+  const Parameter* const flag = FindFlag(given.verb, word);
+  if (flag == nullptr || flag->type == Type::kSwitch) return;
+  given.other_value = flag == FindFlag(nullptr, word);
+  if (!given.other_value) given.flag = flag;
 }
 
 void Take(const std::string& word, Given& given) {
@@ -110,7 +106,9 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
     for (const Noun& noun : Nouns()) words.emplace_back(noun.name);
     words.insert(words.end(), {"login", "logout", "use", "version", "completion"});
   } else if (given.verb == nullptr) {
-    for (const Verb& verb : given.noun->verbs) words.emplace_back(verb.name);
+    for (const Verb& verb : given.noun->verbs) {
+      if (!verb.is_hidden) words.emplace_back(verb.name);
+    }
   } else {
     std::size_t place = 0;
     for (const Parameter& parameter : given.verb->parameters) {
@@ -122,15 +120,23 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
 
 }  // namespace
 
+Arguments GlobalFlagsAmong(const std::vector<std::string>& words) {
+  Arguments globals;
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+    if (const Parameter* const flag = FindFlag(nullptr, words[i]))
+      globals[flag->Key()] = {words[i + 1]};
+  }
+  return globals;
+}
+
 std::vector<std::string> FlagsOf(const Verb* verb) {
-  std::vector<std::string> flags(std::begin(kValueFlags), std::end(kValueFlags));
-  flags.insert(flags.end(), std::begin(kSwitches), std::end(kSwitches));
-  // It is none of kSwitches, so a guest's command keeps it: instance execute web1 git config
-  // --local.
-  flags.emplace_back("--local");
-  if (verb == nullptr) return flags;
-  for (const Parameter& parameter : verb->parameters) {
-    if (parameter.IsFlag()) flags.push_back("--" + parameter.Key());
+  std::vector<Parameter> parameters = GlobalFlags();
+  if (verb != nullptr) std::ranges::copy(verb->parameters, std::back_inserter(parameters));
+  std::vector<std::string> flags = {"--help"};
+  for (const Parameter& parameter : parameters) {
+    if (parameter.is_hidden) continue;
+    std::ranges::copy_if(parameter.Names(), std::back_inserter(flags),
+                         [](const std::string& name) { return name.starts_with("--"); });
   }
   return flags;
 }

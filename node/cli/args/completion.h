@@ -6,22 +6,17 @@
 #include <string_view>
 #include <vector>
 
-#include "node/base/result.h"
+#include "node/cli/args/verb.h"
 
 namespace sf::cli {
-
-/// Flags of every command: those with a value, and switches.
-inline constexpr std::string_view kValueFlags[] = {"--apiurl", "--namespace", "--key",
-                                                   "--cacert", "--async",     "--async-strategy"};
-inline constexpr std::string_view kSwitches[] = {"--json", "--simple", "--pretty", "--uuid",
-                                                 "--help"};
 
 /// Complete() asks for this in place of a noun, to get the names of the stored logins.
 inline constexpr std::string_view kStoredLogins = "logins";
 
-struct Verb;
+/// Returns the values of the global flags among `words`, which need not be a whole command.
+Arguments GlobalFlagsAmong(const std::vector<std::string>& words);
 
-/// All flags of `verb`. If it is null, only those of every command.
+/// The flags that the help of `verb` lists. If it is null, only those of every command.
 std::vector<std::string> FlagsOf(const Verb* verb);
 
 /// A script that completes commands in `shell`, by calling `sf complete`. kInvalid: no such shell.

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/args/typed_words.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/args/completion.h"
+#include "node/cli/args/global_flags.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/verbs/rebuild.h"
 
@@ -18,8 +18,8 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-    {"ls", "list"}, {"rm", "delete"}, {"start", "poweron"}};
+constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {{"ls", "list"},
+                                                                         {"rm", "delete"}};
 
 /// These commands are not in the table of verbs.
 constexpr std::string_view kOwnCommands[] = {"login", "logout",  "use",
@@ -31,23 +31,16 @@ bool IsOneOf(const auto& list, std::string_view word) {
 
 bool IsFlagWord(const std::string& word) { return word.size() > 1 && word.starts_with('-'); }
 
-const Parameter* FindFlag(const Verb& verb, std::string_view name) {
-  const auto found = std::ranges::find_if(
-      verb.parameters, [name](const Parameter& one) { return one.IsFlag() && one.HasName(name); });
-  return found == verb.parameters.end() ? nullptr : &*found;
-}
-
 /// Verbs that take Docker's --rm also take its words for a terminal. Our -i alone takes a file.
-bool IsDockersTerminal(const Verb& verb, const std::string& word) {
+bool IsDockersTerminal(const Verb* verb, const std::string& word) {
   return (word == "-it" || word == "-ti") && FindFlag(verb, "--rm") != nullptr;
 }
 
 /// Whether `word` ends with a flag of `verb`, or of every command, whose value is the next word.
 bool TakesNextWord(const Verb* verb, const std::string& word) {
-  if (IsOneOf(kValueFlags, word)) return true;
-  if (verb == nullptr || !IsFlagWord(word) || IsDockersTerminal(*verb, word)) return false;
+  if (!IsFlagWord(word) || IsDockersTerminal(verb, word)) return false;
   const auto has_value = [verb](const std::string& name) {
-    const Parameter* const flag = FindFlag(*verb, name);
+    const Parameter* const flag = FindFlag(verb, name);
     return flag != nullptr && flag->type != Type::kSwitch;
   };
   if (word.starts_with("--")) return has_value(word);
@@ -75,44 +68,6 @@ std::vector<std::size_t> PlacesIn(const Words& words) {
     }
   }
   return places;
-}
-
-std::string Joined(const Words& words) { return fmt::to_string(fmt::join(words, " ")); }
-
-/// The words behind `instance execute NAME`.
-struct GuestCommand {
-  Words command;
-  Words flags;  ///< of sf
-  Words taken;  ///< what sf has taken from behind the command's first word
-};
-
-GuestCommand ReadGuestCommand(const Words& words, std::size_t begin) {
-  GuestCommand read;
-  const auto take = [&read](const std::string& word) {
-    if (word != "--") read.flags.push_back(word);
-    if (!read.command.empty()) read.taken.push_back(word);
-  };
-  bool all = false;
-  for (std::size_t i = begin; i < words.size(); ++i) {
-    if (!all && (words[i] == "--" || IsOneOf(kSwitches, words[i]))) {
-      all = words[i] == "--";
-      take(words[i]);
-    } else if (!all && IsOneOf(kValueFlags, words[i]) && i + 1 < words.size()) {
-      take(words[i]);
-      take(words[++i]);
-    } else {
-      read.command.push_back(words[i]);
-    }
-  }
-  return read;
-}
-
-/// Returns the position behind `instance execute NAME`, if a command follows.
-std::optional<std::size_t> BeginOfGuestCommand(const Words& words) {
-  const std::vector<std::size_t> places = PlacesIn(words);
-  if (places.size() < 4 || words[places[0]] != "instance" || words[places[1]] != "execute")
-    return std::nullopt;
-  return places[2] + 1;
 }
 
 /// The candidate that differs from `word` only by typing errors, or that other tools call
@@ -167,7 +122,9 @@ Words SplitOffCommand(Words& words) {
   if (verb == nullptr ||
       std::ranges::count(verb->parameters, Type::kCommand, &Parameter::type) == 0)
     return {};
-  const auto required = std::ranges::count_if(verb->parameters, &Parameter::IsRequired);
+  const auto required = std::ranges::count_if(verb->parameters, [](const Parameter& one) {
+    return one.IsRequired() && one.type != Type::kCommand;
+  });
   auto most = std::ranges::count_if(verb->parameters, [](const Parameter& one) {
     return !one.IsFlag() && one.type != Type::kCommand;
   });
@@ -181,7 +138,7 @@ Words SplitOffCommand(Words& words) {
     }
     // A group takes the place of the image.
     if (*word == "--from" || word->starts_with("--from=")) most = required;
-    if (IsDockersTerminal(*verb, *word)) *word = "-t";
+    if (IsDockersTerminal(verb, *word)) *word = "-t";
     if (!IsFlagWord(*word) && objects++ >= most) break;
     if (TakesNextWord(verb, *word) && word + 1 != words.end()) ++word;
   }
@@ -203,31 +160,7 @@ std::vector<std::string> ToTableWords(const Words& words) {
   if (places.size() < 2 || FindNoun(result[places[0]]) == nullptr) return result;
   std::string& verb = result[places[1]];
   verb = VerbMeantBy(verb);
-  const auto begin = BeginOfGuestCommand(result);
-  if (!begin) return result;
-  const GuestCommand read = ReadGuestCommand(result, *begin);
-  result.resize(*begin);
-  result.insert(result.end(), read.flags.begin(), read.flags.end());
-  if (const std::string command = Joined(read.command); !command.empty())
-    result.insert(result.end(), {"--", command});
   return result;
-}
-
-std::string WarningAboutCommand(const Words& words) {
-  const auto begin = BeginOfGuestCommand(words);
-  if (!begin) return "";
-  const GuestCommand read = ReadGuestCommand(words, *begin);
-  const bool is_quoted = read.command.size() == 1 && read.command[0].find(' ') != std::string::npos;
-  if (read.taken.empty() || is_quoted) return "";
-  Words typed(std::find(words.begin() + static_cast<std::ptrdiff_t>(*begin), words.end(),
-                        read.command.front()),
-              words.end());
-  // Warnings end up in logs.
-  if (const auto key = std::ranges::find(typed, "--key"); typed.end() - key > 1) key[1] = "KEY";
-  return fmt::format(
-      "'{}' went to sf, and not to the guest; put sf's flags before the instance, or quote the "
-      "command: {}",
-      read.taken.front(), ShellQuoted(Joined(typed)));
 }
 
 Result<void> CheckHelpTopic(const Words& words) {
@@ -288,7 +221,7 @@ std::string UsageOf(const Words& words) {
     if (parameter.IsFlag()) {
       flags = " [flags]";
     } else if (parameter.type == Type::kCommand) {
-      command = " [-- command]";
+      command = parameter.IsRequired() ? " command" : " [-- command]";
     } else {
       usage += fmt::format(" {}", parameter.name);
     }

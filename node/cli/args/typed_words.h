@@ -22,13 +22,8 @@ const Verb* VerbIn(const std::vector<std::string>& words);
 /// begins at the first word that is neither a flag nor an object of the verb.
 std::vector<std::string> SplitOffCommand(std::vector<std::string>& words);
 
-/// Converts `words`, which follow `sf`. Replaces other names of verbs, and `help` by --help. Joins
-/// the words after `instance execute NAME` to one command, except for flags of sf.
-/// All words after a "--" belong to the command.
+/// Converts `words`, which follow `sf`. Replaces other names of verbs, and `help` by --help.
 std::vector<std::string> ToTableWords(const std::vector<std::string>& words);
-
-/// Returns a warning if ToTableWords() takes words out of an unquoted command; otherwise nothing.
-std::string WarningAboutCommand(const std::vector<std::string>& words);
 
 /// Returns kInvalid if `words` ask for `help` with a command that does not exist.
 Result<void> CheckHelpTopic(const std::vector<std::string>& words);

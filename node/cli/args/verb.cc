@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/args/verb.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <functional>
 #include <iterator>
 #include <set>
 #include <sstream>
+#include <utility>
 
 #include "node/base/check.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
-#include "node/cli/output/terminal.h"
+#include "node/cli/args/global_flags.h"
+#include "node/cli/lab/document.h"
 #include "node/types/event.h"
 #include "node/types/reach.h"
 #include "node/types/scope.h"
@@ -25,14 +25,15 @@ using nlohmann::json;
 
 std::set<std::string, std::less<>> DeclaredKeys() {
   std::set<std::string, std::less<>> keys;
-  const auto add = [&keys](const Verb& verb) {
-    for (const Parameter& parameter : verb.parameters) {
+  const auto add = [&keys](const std::vector<Parameter>& parameters) {
+    for (const Parameter& parameter : parameters) {
       keys.insert(parameter.Key());
       if (parameter.type == Type::kSwitch) keys.insert(Negated(parameter.Key()));
     }
   };
-  std::ranges::for_each(Commands(), add);
-  for (const Noun& noun : Nouns()) std::ranges::for_each(noun.verbs, add);
+  add(GlobalFlags());
+  std::ranges::for_each(Commands(), add, &Verb::parameters);
+  for (const Noun& noun : Nouns()) std::ranges::for_each(noun.verbs, add, &Verb::parameters);
   return keys;
 }
 
@@ -44,8 +45,15 @@ std::string Parameter::Key() const {
   return std::string(key.substr(0, key.find_first_of("] ")));
 }
 
+std::vector<std::string> Parameter::Names() const {
+  std::vector<std::string> names;
+  std::istringstream list(std::string(name.substr(0, name.find(' '))));
+  for (std::string one; std::getline(list, one, ',');) names.push_back(one);
+  return names;
+}
+
 bool Parameter::HasName(std::string_view flag) const {
-  return flag == "--" + Key() || (flag.size() == 2 && name.starts_with(std::string(flag) + ","));
+  return IsFlag() && std::ranges::count(Names(), flag) > 0;
 }
 
 std::string_view Parameter::ValueName() const {
@@ -64,11 +72,6 @@ bool Verb::TakesSeveral() const {
   const auto places = std::ranges::count_if(parameters, std::not_fn(&Parameter::IsFlag));
   return places == 1 && !parameters.front().IsFlag() && parameters.front().IsRequired() &&
          view.kind == View::Kind::kNothing && run == nullptr;
-}
-
-bool Verb::SelectsByTag() const {
-  return TakesSeveral() &&
-         std::ranges::any_of(parameters, [](const Parameter& one) { return one.HasName("--tag"); });
 }
 
 bool IsDeclared(std::string_view key) {
@@ -136,12 +139,13 @@ const Verb* FindVerb(const Noun& noun, std::string_view name) {
 Verb MakeVerb(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
               std::string_view example, View view, std::vector<Parameter> parameters,
               Verb::BodyOf body) {
-  return {name, {Call{endpoint}}, help, example, std::move(view), std::move(parameters), body};
-}
-
-Verb Waiting(Call::Wait wait, Verb verb) {
-  verb.calls.front().wait = wait;
-  return verb;
+  return {.name = name,
+          .calls = {endpoint},
+          .help = help,
+          .example = example,
+          .view = std::move(view),
+          .parameters = std::move(parameters),
+          .body = body};
 }
 
 Parameter NamespaceFlag() {
@@ -158,10 +162,6 @@ Parameter ConfirmFlag() {
   return {"-y,--yes,--confirm", "confirm deleting all of them (required)",
           &DeleteAllRequest::confirm, Type::kSwitch};
 }
-
-Parameter YesFlag() { return {"-y,--yes", "do not ask for confirmation", {}, Type::kSwitch}; }
-
-bool MayAsk(const Arguments& given) { return !Has(given, "yes") && ::isatty(STDIN_FILENO) == 1; }
 
 Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint,
                 std::string_view example) {
@@ -198,7 +198,15 @@ Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoint
 
 Result<json> MetadataValue(const std::string& key, const std::string& text) {
   if (key != "tags" && key != "affinity") return json(text);
-  json value = json::parse(text, nullptr, false);
+  bool is_too_deep = false;
+  const auto limit_depth = [&is_too_deep](int depth, json::parse_event_t, json&) {
+    is_too_deep = is_too_deep || std::cmp_greater(depth, kDeepestDocument);
+    return !is_too_deep;
+  };
+  json value = json::parse(text, limit_depth, /*allow_exceptions=*/false);
+  if (is_too_deep)
+    return Fail(Code::kInvalid, "the value of {} has more than {} levels of nesting", key,
+                kDeepestDocument);
   if (value.is_discarded()) {
     return Fail(Code::kInvalid, "the value of {} must be JSON, like {}", key,
                 key == "tags" ? R"(["web", "db"])" : R"({"web": -10})");
@@ -226,19 +234,23 @@ Result<std::int64_t> Seconds(std::string_view what, std::string_view text) {
   if (!seconds || *seconds == 0)
     return Fail(Code::kInvalid, "{} must be a duration like 90s, 30m, 2h, 7d or 4w, not '{}'", what,
                 text);
-  if (ToNumber<std::int64_t>(Trimmed(text)))
-    Warn(fmt::format("{0} has no unit, assuming seconds; use {0}s, {0}m, {0}h or {0}d", text));
   return *seconds;
 }
 
+Result<std::int64_t> Lifetime(std::string_view what, std::string_view text) {
+  const std::int64_t seconds = TRY(Seconds(what, text));
+  if (!ToNumber<double>(Trimmed(text))) return seconds;
+  return Fail(Code::kInvalid, "{0} needs a unit: {1}s, {1}m, {1}h or {1}d", what, Trimmed(text));
+}
+
 Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
-  constexpr std::pair<const char*, const char*> kOverridden[] = {
+  constexpr std::pair<const char*, const char*> kExclusive[] = {
       {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},
       {"soft", "hard"},         {"dhcp", "no-dhcp"},
       {"nat", "no-nat"},        {"agent", "no-agent"}};
-  for (const auto& [flag, by] : kOverridden) {
-    if (Has(arguments, flag) && Has(arguments, by))
-      Warn(fmt::format("--{} has no effect with --{}", flag, by));
+  for (const auto& [flag, other] : kExclusive) {
+    if (Has(arguments, flag) && Has(arguments, other))
+      return Fail(Code::kInvalid, "--{} cannot be combined with --{}", flag, other);
   }
   json body;
   for (const Parameter& parameter : verb.parameters) {
@@ -250,7 +262,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
       case Type::kText:
       case Type::kSecret: field = Text(arguments, key); break;
       case Type::kNumber: field = TRY(WholeNumber(key, Text(arguments, key))); break;
-      case Type::kSeconds: field = TRY(Seconds(key, Text(arguments, key))); break;
+      case Type::kSeconds: field = TRY(Lifetime(key, Text(arguments, key))); break;
       case Type::kMegabytes: field = TRY(Size(key, Text(arguments, key), kMegabyte)); break;
       case Type::kSwitch: field = !off; break;
       case Type::kReach: field = ReachOfWords(Text(arguments, key)); break;

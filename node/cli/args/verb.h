@@ -22,13 +22,13 @@ enum class Type {
   kText,
   kNumber,
   kMegabytes,  ///< a number of megabytes, or a size with a unit: 8G
-  kSeconds,    ///< a number of seconds, or a time with a unit: 2h
+  kSeconds,    ///< a time with a unit: 2h
   kSwitch,
   kMany,      ///< a flag that may be given several times
   kReach,     ///< a list with commas; all is null, and none is an empty list
   kVariable,  ///< as kMany, but NAME=VALUE: the value is erased from the command line of sf
   kSecret,    ///< "-" reads it from standard input, so that no list of processes shows it
-  kCommand,   ///< the words after "--", as they were typed
+  kCommand,   ///< all words from its first one on, as they were typed
 };
 
 /// A parameter of a verb. Its name determines its kind: "network" is required, "[length]" is
@@ -38,10 +38,12 @@ struct Parameter {
   std::string_view help;
   FieldPath field = {};  ///< of the request's body, if it is copied there
   Type type = Type::kText;
+  bool is_hidden = false;  ///< Only the reference lists it.
 
   bool IsFlag() const { return name.starts_with('-'); }
   bool IsRequired() const { return !IsFlag() && !name.starts_with('['); }
-  /// Whether `flag` is one of "-n,--network".
+  /// Returns "-n" and "--network" for "-n,--network NAME".
+  std::vector<std::string> Names() const;
   bool HasName(std::string_view flag) const;
   /// Returns the name of its value in the help. Without one in `name`, its type decides.
   std::string_view ValueName() const;
@@ -66,14 +68,23 @@ inline std::string Negated(const std::string& key) { return "no-" + key; }
 const std::string& Text(const Arguments& arguments, std::string_view key);
 const std::vector<std::string>& All(const Arguments& arguments, std::string_view key);
 
-/// Describes one request. The verb's first words are the names in its path.
-struct Call {
-  /// Waits for what the call has started, and may replace `answer` by a newer one.
-  using Wait = Result<void> (*)(ApiClient&, std::string& answer);
-
-  endpoints::Operation endpoint;
-  Wait wait = nullptr;
+/// The object of one request, or the whole command if that has only one.
+struct Target {
+  std::string label;  ///< for people; empty if it is the only one
+  Arguments given;    ///< names only this object
+  nlohmann::json body = {};
 };
+
+/// Declares the question that a verb asks before it destroys something. --yes answers it.
+struct Confirmation {
+  /// Says in whole sentences what the command would destroy. An empty text needs no answer.
+  Result<std::string> (*loss)(ApiClient&, const std::vector<Target>&) = nullptr;
+  /// Without a terminal, the command then fails. Otherwise, it goes ahead there.
+  bool binds_scripts = false;
+};
+
+/// Says which of the instances with a tag a verb takes.
+enum class TagSelection : std::uint8_t { kNone, kAll, kPoweredOn };
 
 /// The output and the exit status of a verb with a `run` function.
 struct Outcome {
@@ -81,36 +92,40 @@ struct Outcome {
   int status = 0;
 };
 
-/// A verb of a noun: its requests, its parameters and help, and how its answer is shown. `calls`
-/// are made in their order, all with the same body. The answer of the last one is shown.
+/// A verb of a noun: its requests, its parameters and help, and how its response is shown. The
+/// runner calls the functions that are set in the order in which they are declared here.
 struct Verb {
   using BodyOf = Result<nlohmann::json> (*)(const Arguments&);
-  using Prepare = Result<void> (*)(ApiClient&, const Arguments&, nlohmann::json& body);
   using Run = Result<Outcome> (*)(ApiClient&, const Arguments&, Style);
-  using Follow = Result<void> (*)(ApiClient&, const Arguments&, const std::string& answer);
 
   std::string_view name;
-  std::vector<Call> calls;
+  /// The first one is the request. The help also lists the others, which the functions may make.
+  std::vector<endpoints::Operation> calls;
   std::string_view help;
   std::string_view example;  ///< after "sf <noun> "
   View view;
   std::vector<Parameter> parameters = {};
-  BodyOf body = nullptr;      ///< adds to the fields from parameters
-  Prepare prepare = nullptr;  ///< runs before the calls, and can change the body
-  Run run = nullptr;          ///< runs instead of the calls, which are only shown in the help
-  Follow follow = nullptr;    ///< runs after the first call and its wait
 
-  /// Changes a copy of the verb before it runs, if flags choose other calls.
+  /// Changes a copy of the verb, if flags choose another request.
   Result<void> (*adapt)(Verb&, const Arguments&) = nullptr;
+  BodyOf body = nullptr;  ///< adds to the fields from the parameters
+  /// Completes the body with what the cluster knows.
+  Result<void> (*prepare)(ApiClient&, const Arguments&, nlohmann::json& body) = nullptr;
+  Confirmation confirmation = {};
+  Run run = nullptr;  ///< replaces the request, `finish` and the view
+  /// Waits for what the request has started, and may replace the response by a newer one. The view
+  /// shows that even after an error.
+  Result<void> (*finish)(ApiClient&, const Arguments&, std::string& response) = nullptr;
 
-  bool is_saved = false;  ///< The settings of `sf ssh-config` call it, from any shell.
-  int failure = 0;        ///< the exit status of all failures; 0: by their kind
+  TagSelection tag_selection = TagSelection::kNone;
+  bool is_hidden = false;  ///< Only the reference lists it.
+  bool is_saved = false;   ///< The settings of `sf ssh-config` call it, from any shell.
+  int failure = 0;         ///< the exit status of all failures; 0: by their kind
 
-  /// Whether it accepts several objects, one after the other. It does if it needs only an object,
-  /// and shows nothing.
+  /// Whether it accepts several objects. It does if it needs only an object, and shows nothing.
   bool TakesSeveral() const;
   /// Whether --tag can select the objects in place of their names.
-  bool SelectsByTag() const;
+  bool SelectsByTag() const { return tag_selection != TagSelection::kNone; }
 };
 
 /// A noun, where its objects are listed, and its verbs.
@@ -167,8 +182,26 @@ const Verb* FindVerb(const Noun& noun, std::string_view name);
 Verb MakeVerb(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
               std::string_view example, View view, std::vector<Parameter> parameters = {},
               Verb::BodyOf body = nullptr);
-/// Makes `verb` wait until the work that its first call has started is done.
-Verb Waiting(Call::Wait wait, Verb verb);
+
+/// Serves as Verb::finish. With --async continue, it does not wait.
+template <auto kWait>
+Result<void> Await(ApiClient& client, const Arguments& /*given*/, std::string& response) {
+  return client.patience().count() == 0 ? Result<void>() : kWait(client, response);
+}
+
+/// Makes `verb` wait until the work that its request has started is done.
+template <auto kWait>
+Verb Waiting(Verb verb) {
+  verb.finish = &Await<kWait>;
+  return verb;
+}
+
+/// Leaves a verb or a flag out of the help and the completion, because there is a better way.
+template <class Declared>
+Declared Hidden(Declared declared) {
+  declared.is_hidden = true;
+  return declared;
+}
 
 /// Verbs that several nouns have.
 Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint,
@@ -183,9 +216,6 @@ inline constexpr std::string_view kReachHelp =
 Parameter NamespaceFlag();
 Parameter ChildrenFlag();
 Parameter ConfirmFlag();
-Parameter YesFlag();
-/// Whether a person is there to answer a question, and has not given YesFlag().
-bool MayAsk(const Arguments& given);
 
 /// Converts a typed value of the metadata. `tags` and `affinity` are JSON, all others are text.
 Result<nlohmann::json> MetadataValue(const std::string& key, const std::string& text);
@@ -199,5 +229,7 @@ Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text)
 Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit);
 /// A time in seconds. `text` may have units, as in 1h30m.
 Result<std::int64_t> Seconds(std::string_view what, std::string_view text);
+/// The same for the time after which something ends. It needs a unit: nobody means 7 seconds by 7.
+Result<std::int64_t> Lifetime(std::string_view what, std::string_view text);
 
 }  // namespace sf::cli

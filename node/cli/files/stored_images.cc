@@ -21,6 +21,22 @@ namespace {
 
 using nlohmann::json;
 
+/// Waits while the cluster inspects the upload of `file`, and deletes it if it is no disk image.
+/// After the client's patience, the node of the instance finds that out.
+Result<void> CheckUploadIsDisk(ApiClient& client, const std::string& file, ArtifactView upload) {
+  Progress progress(kNothingChanged);
+  TRY(Watch(client, endpoints::kGetArtifact, {upload.uuid}, upload, [&](Elapsed waited) {
+    progress.Show(file, "being inspected");
+    return NewestVersionOf(upload).inspection != Inspection::kPending ||
+           waited >= client.patience();
+  }));
+  const VersionView version = NewestVersionOf(upload);
+  if (version.inspection != Inspection::kNoDisk) return {};
+  DeleteInterimArtifact(client, upload.uuid);
+  return Fail(Code::kConflict, "{}: the file is not a disk image: {}", file,
+              version.inspection_error.value_or(""));
+}
+
 Result<void> UploadOnce(ApiClient& client, json& base) {
   constexpr std::size_t kDigits = 24;
   const std::string file = base.is_string() ? base.get<std::string>() : "";
@@ -37,9 +53,11 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
   name += "-" + TRY(DigestOfFile(file)).substr(0, kDigits);
   base = fmt::format("sf://upload/{}/{}", client.name_space(), name);
   const auto found = client.Call(endpoints::kGetArtifact, {base.get<std::string>()});
-  if (found) return {};
+  if (found) return CheckUploadIsDisk(client, file, *found);
   if (found.error().code != Code::kNotFound) return tl::unexpected(found.error());
-  TRY(UploadFile(client, file, name, {.name_space = client.name_space()}));
+  const ArtifactView upload =
+      TRY(UploadFile(client, file, name, {.name_space = client.name_space()}));
+  TRY(CheckUploadIsDisk(client, file, upload));
   Hint(fmt::format("uploaded {} as image {}", file, name));
   return {};
 }

@@ -213,7 +213,7 @@ ExportedLab ToLab(const LabObjects& present,
   for (Entry& entry : entries) {
     const std::string what = entry.kind + " " + TextAt(entry.fields, "name");
     if (!seen.insert(what).second) {
-      exported.warnings.push_back(
+      exported.omissions.push_back(
           fmt::format("skipped a second {}: names in a lab file must be unique", what));
       continue;
     }

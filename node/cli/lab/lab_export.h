@@ -14,7 +14,7 @@ namespace sf::cli {
 struct ExportedLab {
   nlohmann::json lab;                    ///< It uses the field names of the API.
   std::vector<std::string> owners = {};  ///< It has a line for each object that `lab` does not own.
-  std::vector<std::string> warnings = {};  ///< They name the objects that a file cannot have.
+  std::vector<std::string> omissions = {};  ///< They name the objects that a file cannot have.
 };
 
 /// Returns the file that would make `present`. `dns` has the records of its networks, by UUID. If

@@ -51,7 +51,7 @@ json LabSchema(const json& api) {
 Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
   if (field == "memory" && !in_video) return Size(field, text, kMegabyte);
   if (field == "size" || field == "spare_disk") return Size(field, text, kGigabyte);
-  if (field == "delete_after") return text == "never" ? 0 : Seconds(field, text);
+  if (field == "delete_after") return text == "never" ? 0 : Lifetime(field, text);
   return WholeNumber(field, text);
 }
 
@@ -80,9 +80,9 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     return Fail(Code::kInvalid, "{} must be true or false, not '{}'", field, text);
   }
   if (schema["type"] == "integer") {
-    // Exports have seconds. But the author of a small number probably means another unit.
-    constexpr int kHour = 3600;
-    const bool lacks_unit = field == "delete_after" && value > 0 && value < kHour;
+    // Exports have seconds. But the author of a small number means another unit.
+    constexpr int kMinute = 60;
+    const bool lacks_unit = field == "delete_after" && value > 0 && value < kMinute;
     const std::int64_t number =
         value.is_number_integer() && !lacks_unit
             ? value.get<std::int64_t>()

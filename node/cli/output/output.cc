@@ -380,6 +380,8 @@ std::string Printable(std::string text) {
 }
 
 std::string Render(const View& view, Style style, const std::string& answer) {
+  if (style == Style::kJson && view.kind == View::Kind::kText)
+    return WithControlsEscaped(JsonText(answer)) + "\n";
   const json parsed = json::parse(answer, nullptr, false);
   if (style == Style::kJson || view.kind == View::Kind::kJson) {
     if (style.columns > 0 && !parsed.is_discarded()) {

@@ -62,7 +62,7 @@ inline View OnTerminal(TerminalView for_people, View otherwise) {
 }
 
 inline View Nothing() { return {}; }
-/// The unchanged text: the console of a guest is not JSON, even if it looks like it.
+/// The unchanged text, or with --json a string: a console is not JSON, even if it looks like it.
 inline View RawText() { return {View::Kind::kText}; }
 /// As with --json, for an answer whose names are not known beforehand.
 inline View Json() { return {View::Kind::kJson}; }

@@ -57,11 +57,6 @@ void OnInterruption(int signal) {
   Write(".\n");
 }
 
-void SayAndEnd(int signal) {
-  OnInterruption(signal);
-  EndBy(signal);
-}
-
 void StopWaiting(int signal) {
   if (::isatty(STDERR_FILENO) == 1) Write(kClearLine);
   Write("Stopped waiting; ");
@@ -134,13 +129,6 @@ Result<void> Confirm(const std::string& consequence) {
 
 void Hint(const std::string& text) {
   if (::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "hint: %s\n", Printable(text).c_str());
-}
-
-void SayIfInterrupted(const char* text) {
-  doing = text;
-  for (const int signal : {SIGINT, SIGTERM}) {
-    if (std::signal(signal, &SayAndEnd) == SIG_IGN) std::signal(signal, SIG_IGN);
-  }
 }
 
 InterruptionNotice::InterruptionNotice(const char* text) : outer_(after_waiting.exchange(text)) {

@@ -44,11 +44,8 @@ void Warn(const std::string& text);
 /// Prints a hint if standard error is a terminal.
 void Hint(const std::string& text);
 
-/// From now on, SIGINT and SIGTERM print `text` before they end the process.
-void SayIfInterrupted(const char* text);
-
 /// While this object exists, SIGINT and SIGTERM print "Stopped waiting; " and `text` before they
-/// end the process. SayIfInterrupted() and HeldInterruption take precedence.
+/// end the process. HeldInterruption takes precedence.
 class InterruptionNotice {
  public:
   explicit InterruptionNotice(const char* text);

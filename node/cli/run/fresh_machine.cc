@@ -82,7 +82,7 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
         member.instance.name, TimeLeftInWords(*stop_at)));
   }
   if (is_taken && Has(own.given, "delete-after")) {
-    const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
+    const std::int64_t seconds = TRY(Lifetime("--delete-after", Text(own.given, "delete-after")));
     TRY(OutlastOutage(client, [&] {
       return client.Call(endpoints::kSetDeleteAfter, {member.instance.uuid}, {seconds});
     }));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/agent_execute.h"
 
+#include <fmt/ranges.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -20,6 +21,11 @@ namespace {
 
 constexpr int kExitCommandTimedOut = 124;  // as of timeout(1)
 
+/// Joins the words as ssh does.
+std::string CommandLineOf(const Arguments& given) {
+  return fmt::to_string(fmt::join(All(given, "command"), " "));
+}
+
 Result<std::string> ReadCommandInput() {
   std::string input;
   TRY(BytesOf(STDIN_FILENO, "standard input")([&input](std::string_view bytes) -> Result<void> {
@@ -33,7 +39,7 @@ Result<std::string> ReadCommandInput() {
 }
 
 Result<RunCommandRequest> ToRunRequest(const Arguments& given) {
-  RunCommandRequest request{.command_line = Text(given, "command")};
+  RunCommandRequest request{.command_line = CommandLineOf(given)};
   if (Has(given, "timeout")) {
     request.timeout_s = TRY(Seconds("--timeout", Text(given, "timeout")));
     if (request.timeout_s < 1) return Fail(Code::kInvalid, "--timeout must be at least 1s");
@@ -50,7 +56,7 @@ Result<CompletedOperation> RunKillable(ApiClient& client, const Arguments& given
 }
 
 Result<CompletedOperation> RunPlain(ApiClient& client, const Arguments& given) {
-  return ExecuteAndWait(client, Text(given, "instance"), Text(given, "command"));
+  return ExecuteAndWait(client, Text(given, "instance"), CommandLineOf(given));
 }
 
 bool HasUnreadInput() {
@@ -82,11 +88,8 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
   const bool is_plain = !Has(given, "stdin") && !Has(given, "timeout");
   const CompletedOperation done =
       TRY(is_plain ? RunPlain(client, given) : RunKillable(client, given));
-  const std::string& line = Text(given, "command");
-  if (line.starts_with("--stdin") || line.starts_with("--timeout")) {
-    Warn("--stdin and --timeout must come before the instance name");
-  } else if (HasUnreadInput()) {
-    Warn("standard input was not passed to the command; put --stdin before the instance name");
+  if (HasUnreadInput()) {
+    Warn("standard input was not passed to the command; put --stdin before the command");
   }
   const CommandResult& result = done.result;
   Outcome outcome;
@@ -111,17 +114,20 @@ Verb AgentExecuteVerb() {
   Verb verb =
       MakeVerb("execute", endpoints::kExecuteInGuest,
                "Run a command in an instance through its agent. sf exits with the status of the "
-               "command, as ssh does. Put --stdin and --timeout before the instance; with either, "
+               "command, as ssh does. Put --stdin and --timeout before the command; with either, "
                "Ctrl-C kills the command.",
                "execute web1 uname -a", RawText(),
                {{"instance", "its name or UUID"},
-                {"command", "command line to run in the guest's shell"},
+                {"command",
+                 "all further words, joined into one line for the guest's shell",
+                 {},
+                 Type::kCommand},
                 {"--stdin", "pass standard input to the command, up to 64 KiB", {}, Type::kSwitch},
                 {"--timeout",
                  "kill the command after this time, like 30s, and exit with 124",
                  {},
                  Type::kSeconds}});
-  verb.calls.push_back({endpoints::kRunInGuest});
+  verb.calls.push_back(endpoints::kRunInGuest);
   verb.run = &ExecuteCommandLine;
   return verb;
 }

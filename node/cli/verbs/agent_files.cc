@@ -170,7 +170,7 @@ Verb AgentUploadVerb() {
        {"file", "local file to read, or a pipe such as /dev/stdin"},
        {"destination", "file or directory in the instance"},
        {"--mode", "file mode, as for chmod (default: that of the file)", &PutFileRequest::mode}});
-  verb.calls.push_back({endpoints::kPutGuestFile});
+  verb.calls.push_back(endpoints::kPutGuestFile);
   verb.run = &UploadToGuest;
   return verb;
 }
@@ -182,7 +182,7 @@ Verb AgentDownloadVerb() {
                        {{"instance", "its name or UUID"},
                         {"source", "path in the instance"},
                         {"destination", "local file or directory; - for standard output"}});
-  verb.calls.push_back({endpoints::kGetGuestFile});
+  verb.calls.push_back(endpoints::kGetGuestFile);
   verb.run = &DownloadFromGuest;
   return verb;
 }

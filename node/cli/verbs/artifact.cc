@@ -2,9 +2,9 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/upload.h"
+#include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
-#include "node/cli/perform.h"
 #include "node/types/endpoints/images.h"
 
 namespace sf::cli {
@@ -59,8 +59,7 @@ Verb DownloadVerb() {
   Verb verb = MakeVerb("download", endpoints::kGetArtifact,
                        "Download the newest version to a new file.", "download debian disk.qcow2",
                        Nothing(), {kArtifact, {"destination", "local file to create"}});
-  verb.follow = [](ApiClient& client, const Arguments& given,
-                   const std::string& answer) -> Result<void> {
+  verb.finish = [](ApiClient& client, const Arguments& given, std::string& answer) -> Result<void> {
     return DownloadNewest(client, TRY(ParseAnswer<ArtifactView>(answer)),
                           Text(given, "destination"));
   };
@@ -97,7 +96,7 @@ std::vector<Verb> VersionVerbs() {
 }
 
 Result<void> WarnOfMissingFiles(ApiClient& /*client*/, const Arguments& /*given*/,
-                                const std::string& answer) {
+                                std::string& answer) {
   for (const ArtifactView& artifact : TRY(ParseAnswer<std::vector<ArtifactView>>(answer))) {
     for (const auto& [index, version] : artifact.blobs) {
       if (version.missing)
@@ -118,7 +117,7 @@ Verb ListArtifactsVerb() {
              {"STATE", &ArtifactView::state},
              {"SOURCE", &ArtifactView::source_url}}),
       {{"-n,--node", "only artifacts stored on this node", &ArtifactQuery::node}, ChildrenFlag()});
-  verb.follow = &WarnOfMissingFiles;
+  verb.finish = &WarnOfMissingFiles;
   return verb;
 }
 
@@ -129,25 +128,27 @@ Noun ArtifactNoun() {
       "artifact",
       "Downloads, uploads and snapshots, with their versions",
       &ListNames<endpoints::kListArtifacts, &ArtifactView::uuid>,
-      {ListArtifactsVerb(),
-       MakeVerb("show", endpoints::kGetArtifact, "Show an image.", "show debian", ArtifactRecord(),
-                {kArtifact}),
+      {Hidden(ListArtifactsVerb()),
+       Hidden(MakeVerb("show", endpoints::kGetArtifact, "Show an image.", "show debian",
+                       ArtifactRecord(), {kArtifact})),
        MakeVerb("cache", endpoints::kCacheArtifact, "Prefetch an image in the background.",
                 "cache http://example.com/debian.qcow2", ArtifactRecord(),
                 {{"url", "URL of the image", &CacheRequest::url},
                  {"--shared", "share with all namespaces; for administrators",
                   &CacheRequest::shared, Type::kSwitch},
                  NamespaceFlag()}),
-       DownloadVerb(),
-       MakeVerb("delete", endpoints::kDeleteArtifact, "Delete an image.", "delete debian",
-                Nothing(), {kArtifact}),
-       MakeVerb("delete-all", endpoints::kDeleteAllArtifacts, "Delete all images of the namespace.",
-                "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()}),
-       MakeVerb("share", endpoints::kShareArtifact,
-                "Share a system image with all namespaces, or a parent's image with its children.",
-                "share debian", Nothing(), {kArtifact}),
-       MakeVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare UUID",
-                Nothing(), {kArtifact}),
+       Hidden(DownloadVerb()),
+       Hidden(MakeVerb("delete", endpoints::kDeleteArtifact, "Delete an image.", "delete debian",
+                       Nothing(), {kArtifact})),
+       Hidden(MakeVerb("delete-all", endpoints::kDeleteAllArtifacts,
+                       "Delete all images of the namespace.", "delete-all --confirm", Lines(),
+                       {ConfirmFlag(), NamespaceFlag()})),
+       Hidden(MakeVerb(
+           "share", endpoints::kShareArtifact,
+           "Share a system image with all namespaces, or a parent's image with its children.",
+           "share debian", Nothing(), {kArtifact})),
+       Hidden(MakeVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.",
+                       "unshare UUID", Nothing(), {kArtifact})),
        EventsVerb("artifact", endpoints::kListArtifactEvents, "events UUID"),
        SetMetadataVerb("artifact", endpoints::kArtifactMetadata, "set-metadata UUID owner ops"),
        DeleteMetadataVerb("artifact", endpoints::kArtifactMetadata, "delete-metadata UUID owner")}};

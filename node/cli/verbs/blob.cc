@@ -10,8 +10,8 @@ Noun BlobNoun() {
   Verb download = MakeVerb("download", endpoints::kGetBlob, "Download a blob to a new file.",
                            "download UUID disk.qcow2", Nothing(),
                            {blob, {"destination", "local file to create"}});
-  download.follow = [](ApiClient& client, const Arguments& given,
-                       const std::string& answer) -> Result<void> {
+  download.finish = [](ApiClient& client, const Arguments& given,
+                       std::string& answer) -> Result<void> {
     return DownloadBlob(client, TRY(ParseAnswer<BlobView>(answer)), Text(given, "destination"));
   };
   return {

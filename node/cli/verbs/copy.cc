@@ -12,7 +12,7 @@
 #include "node/base/text.h"
 #include "node/cli/files/copy_to_guest.h"
 #include "node/cli/files/transfer.h"
-#include "node/cli/perform.h"
+#include "node/cli/output/exit_status.h"
 #include "node/cli/scripts/scripts.h"
 #include "node/types/endpoints/instances.h"
 

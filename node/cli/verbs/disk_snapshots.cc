@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <set>
 
+#include "node/cli/args/confirmation.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/named_snapshots.h"
@@ -35,8 +36,9 @@ Result<void> CheckLabel(const ApiClient& client, const Arguments& given) {
               "--label must wait for the snapshot and cannot be used with --async continue");
 }
 
-/// Asks before new snapshots displace the oldest ones of their disks.
-Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
+/// New snapshots displace the oldest ones of their disks.
+Result<std::string> LossOfOldest(ApiClient& client, const Target& target) {
+  const Arguments& given = target.given;
   const std::string& ref = Text(given, "instance");
   std::string only = Text(given, "device");
   if (only.empty() && !Has(given, "all")) {
@@ -55,8 +57,7 @@ Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
     consequence += fmt::format("This deletes the oldest of the {} snapshots of {}, taken {} ago. ",
                                artifact.blobs.size(), oldest.device, AgeInWords(oldest.created));
   }
-  if (consequence.empty()) return {};
-  return Confirm(consequence + "To keep it, label it first.");
+  return consequence.empty() ? "" : consequence + "To keep it, label it first.";
 }
 
 Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
@@ -65,7 +66,7 @@ Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, nlohmann
     Hint(fmt::format("only named snapshots can be restored: sf instance snapshot {} NAME",
                      Text(given, "instance")));
   }
-  return MayAsk(given) ? ConfirmDisplacement(client, given) : Result<void>();
+  return {};
 }
 
 Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
@@ -131,12 +132,21 @@ Result<void> LabelSnapshot(ApiClient& client, const Arguments& given, const std:
   return {};
 }
 
+Result<void> FinishSnapshot(ApiClient& client, const Arguments& given, std::string& response) {
+  TRY(Await<&AwaitSnapshots>(client, given, response));
+  TRY(LabelSnapshot(client, given, response));
+  response = TRY(client.CallForText(endpoints::kListSnapshots, {Text(given, "instance")}, nullptr));
+  return {};
+}
+
 Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
   if (!Has(given, "name") && !Has(given, "snapshot"))
     return CheckLacks(given, {"keep"},
                       "requires a snapshot name: sf instance snapshot INSTANCE NAME --keep N");
   if (Has(given, "snapshot"))
     TRY(CheckLacks(given, {"name"}, "cannot be used with a snapshot name argument"));
+  verb.prepare = nullptr;
+  verb.confirmation = {};
   verb.run = &TakeNamedSnapshot;
   return CheckLacks(
       given, {"device", "label", "delete-snapshot-after-label", "thin"},
@@ -204,22 +214,22 @@ Verb SnapshotVerb() {
         "append a timestamp to the name, and keep only this many snapshots of the series",
         {},
         Type::kNumber},
-       {"--name", "snapshot name, as an option; --async then limits how long sf waits"},
-       {"-a,--all", "include all disks", &SnapshotRequest::all, Type::kSwitch},
-       {"-d,--device", "disk to snapshot: vda, vdc, ...", &SnapshotRequest::device},
-       {"-l,--label", "label for the snapshot of the first disk"},
-       {"--delete-snapshot-after-label",
-        "delete the snapshot, but keep the label",
-        {},
-        Type::kSwitch},
-       {"--thin", "store only the differences from the base image", &SnapshotRequest::thin,
-        Type::kSwitch},
-       YesFlag()});
-  take.calls.push_back({endpoints::kListSnapshots});
-  take.prepare = &PrepareSnapshot;
+       Hidden<Parameter>({"--name", "the same as the argument SNAPSHOT"}),
+       Hidden<Parameter>({"-a,--all", "include all disks", &SnapshotRequest::all, Type::kSwitch}),
+       Hidden<Parameter>(
+           {"-d,--device", "disk to snapshot: vda, vdc, ...", &SnapshotRequest::device}),
+       {"-l,--label", "without a snapshot name: save the first disk as an image with this name"},
+       Hidden<Parameter>({"--delete-snapshot-after-label",
+                          "delete the snapshot, but keep the label",
+                          {},
+                          Type::kSwitch}),
+       Hidden<Parameter>({"--thin", "store only the differences from the base image",
+                          &SnapshotRequest::thin, Type::kSwitch})});
+  take.calls.push_back(endpoints::kListSnapshots);
   take.adapt = &ChooseKindOfSnapshot;
-  take.follow = &LabelSnapshot;
-  return Waiting(&AwaitSnapshots, std::move(take));
+  take.prepare = &PrepareSnapshot;
+  take.finish = &FinishSnapshot;
+  return Confirmed({.loss = &LossOfEach<&LossOfOldest>}, std::move(take));
 }
 
 Verb ListSnapshotsVerb() {

@@ -6,6 +6,7 @@
 #include "node/cli/client.h"
 #include "node/cli/lab/lab_export.h"
 #include "node/cli/lab/yaml_writer.h"
+#include "node/cli/output/exit_status.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
@@ -49,14 +50,16 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
     dns[network.uuid].assign(records.begin(), records.end());
   }
   const ExportedLab exported = ToLab(present, dns, client.name_space());
-  std::ranges::for_each(exported.warnings, Warn);
-  if (style == Style::kJson) return Outcome{JsonText(exported.lab) + "\n"};
+  int status = 0;
+  for (const std::string& omission : exported.omissions)
+    status = ReportError({Code::kConflict, omission});
+  if (style == Style::kJson) return Outcome{JsonText(exported.lab) + "\n", status};
 
   std::string text;
   for (const std::string& line : exported.owners) text += CommentOf(line);
   if (!text.empty())
     text += CommentOf("To manage these objects with this file, use sf apply --adopt.");
-  return Outcome{text + ToYaml(InShortForms(exported.lab))};
+  return Outcome{text + ToYaml(InShortForms(exported.lab)), status};
 }
 
 }  // namespace

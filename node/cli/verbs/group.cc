@@ -132,12 +132,12 @@ std::string ReadinessOf(const GroupView& group) {
 
 /// Waits until all members are as they should be. Stops at the first failure, although the cluster
 /// tries again.
-Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
-                               const std::string& answer) {
+Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/, std::string& answer) {
   auto group = TRY(ParseAnswer<GroupView>(answer));
   Progress progress;
   return Watch(
-      client, endpoints::kGetGroup, {group.uuid}, group, [&](Elapsed waited) -> Result<bool> {
+      client, endpoints::kGetGroup, {group.uuid}, group,
+      [&](Elapsed waited) -> Result<bool> {
         if (group.complete || client.patience().count() == 0) return true;
         if (HasFailed(group)) {
           return Fail(Code::kConflict, "{0}: {1}; the cluster will retry, see sf group show {0}",
@@ -149,7 +149,8 @@ Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
         }
         progress.Show(group.name, ReadinessOf(group));
         return false;
-      });
+      },
+      &answer);
 }
 
 Verb CreateGroupVerb() {
@@ -164,8 +165,8 @@ Verb CreateGroupVerb() {
     Nest(body);
     return {};
   };
-  verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({endpoints::kGetGroup});
+  verb.finish = &WaitUntilComplete;
+  verb.calls.push_back(endpoints::kGetGroup);
   return verb;
 }
 
@@ -191,16 +192,16 @@ Verb SetGroupVerb() {
                        "each after the previous one is ready.",
                        "set web --keep 5", GroupRecord(), std::move(parameters), &InstanceChange);
   verb.prepare = &NestAndShow;
-  verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({endpoints::kGetGroup});
+  verb.finish = &WaitUntilComplete;
+  verb.calls.push_back(endpoints::kGetGroup);
   return verb;
 }
 
 Verb ReplacingVerb(std::string_view name, const endpoints::Operation& endpoint,
                    std::string_view help, std::string_view example) {
   Verb verb = MakeVerb(name, endpoint, help, example, GroupRecord(), {kGroup});
-  verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({endpoints::kGetGroup});
+  verb.finish = &WaitUntilComplete;
+  verb.calls.push_back(endpoints::kGetGroup);
   return verb;
 }
 
@@ -217,8 +218,7 @@ Verb TakeVerb() {
                         {"-i,--sshkey FILE", "SSH public key file to add through the agent"},
                         {"-I,--sshkeydata KEY", "the SSH public key itself"}},
                        &InstanceChange);
-  verb.follow = [](ApiClient& client, const Arguments& given,
-                   const std::string& answer) -> Result<void> {
+  verb.finish = [](ApiClient& client, const Arguments& given, std::string& answer) -> Result<void> {
     if (!Has(given, "sshkey") && !Has(given, "sshkeydata")) return {};
     return AwaitKey(client, TRY(ParseAnswer<InstanceView>(answer)).uuid);
   };
@@ -230,7 +230,7 @@ Verb DeleteGroupVerb() {
       MakeVerb("delete", endpoints::kDeleteGroup,
                "Delete a group with its instances and their disks, and wait until they are gone.",
                "delete web", Nothing(), {kGroup});
-  return Waiting(&AwaitDeletions, std::move(verb));
+  return Waiting<&AwaitDeletions>(std::move(verb));
 }
 
 }  // namespace

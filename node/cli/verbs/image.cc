@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // sf image manages by name what disks are made from.
 #include <fmt/ranges.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "node/base/text.h"
+#include "node/cli/args/confirmation.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/stored_images.h"
 #include "node/cli/files/upload.h"
@@ -177,17 +177,14 @@ Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& imag
   return *image.artifact_uuid;
 }
 
-Result<void> DeleteNamed(ApiClient& client, const std::string& name, bool is_confirmed) {
+Result<void> DeleteNamed(ApiClient& client, const Arguments& given, const std::string& name) {
   const ImageView image = TRY(AskImage(client, name));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
   const bool is_fetched_again =
       image.kind == ImageKind::kShortName || image.kind == ImageKind::kUrl;
-  if (!image.groups.empty() && !is_fetched_again && !is_confirmed) {
-    const std::string consequence = fmt::format(
-        "Without {}, these groups cannot create members: {}.", name, fmt::join(image.groups, ", "));
-    if (::isatty(STDIN_FILENO) != 1)
-      return Fail(Code::kConflict, "{} Pass --yes to delete it anyway", consequence);
-    TRY(Confirm(consequence));
+  if (!image.groups.empty() && !is_fetched_again) {
+    TRY(ConfirmLoss(given, fmt::format("Without {}, these groups cannot create members: {}.", name,
+                                       fmt::join(image.groups, ", "))));
   }
   TRY(client.Call(endpoints::kDeleteArtifact, {artifact}));
   if (const auto next = AskImage(client, name); next && next->url != image.url)
@@ -196,8 +193,7 @@ Result<void> DeleteNamed(ApiClient& client, const std::string& name, bool is_con
 }
 
 Result<Outcome> DeleteImages(ApiClient& client, const Arguments& given, Style /*style*/) {
-  for (const std::string& name : All(given, "image"))
-    TRY(DeleteNamed(client, name, Has(given, "yes")));
+  for (const std::string& name : All(given, "image")) TRY(DeleteNamed(client, given, name));
   return Outcome{};
 }
 
@@ -275,10 +271,7 @@ Noun ImageNoun() {
        ImageVerb("share", endpoints::kShareArtifact,
                  "Share a system image with all namespaces, or a parent's image with its children. "
                  "Its older versions stay private.",
-                 "share mine",
-                 {kImageName,
-                  {"-y,--yes", "has no effect, because share never prompts", {}, Type::kSwitch}},
-                 &ShareImage),
+                 "share mine", {kImageName, Hidden(YesFlag())}, &ShareImage),
        ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare mine",
                  {kImageName}, &UnshareImage),
        ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",

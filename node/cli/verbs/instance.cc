@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/text.h"
+#include "node/cli/args/confirmation.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/boot_verdict.h"
@@ -86,7 +87,8 @@ View InstanceRecord() {
               {"SSH key", &InstanceView::ssh_key},
               {"User data", &InstanceView::user_data},
               {"Metadata", &InstanceView::metadata},
-              {"Undo until", &InstanceView::undo_until, Format::kTime}},
+              {"Undo until", &InstanceView::undo_until, Format::kTime},
+              {"Password", &InstanceView::password, Format::kOptional}},
              {{"Disks",
                &InstanceView::disk_spec,
                {{"SIZE", &DiskSpec::size_gb},
@@ -197,7 +199,7 @@ Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body
 Result<json> DeleteAfterRequest(const Arguments& given) {
   const std::string& time = Text(given, "time");
   if (time == "never") return ToApi(DeadlineRequest());
-  const std::int64_t seconds = TRY(Seconds("time", time));
+  const std::int64_t seconds = TRY(Lifetime("time", time));
   return ToApi(DeadlineRequest{seconds});
 }
 
@@ -234,14 +236,25 @@ Result<json> RequestWithTags(const Arguments& given) {
   return body;
 }
 
+/// A tag may select more than the user thinks.
+Result<std::string> LossByTag(ApiClient& /*client*/, const std::vector<Target>& targets) {
+  if (!Has(targets.front().given, "tag")) return "";
+  return fmt::format("This deletes {}, with all disks.", LabelsOf(targets));
+}
+
 Verb DeleteVerb() {
-  Verb verb =
-      WithTagSelection(MakeVerb("delete", endpoints::kDeleteInstance,
-                                "Delete an instance with its disks, and wait until it is gone.",
-                                "delete web1", Nothing(), {kInstance, NamespaceFlag()}));
-  verb.parameters.push_back(
-      {"-y,--yes", "with --tag: do not ask for confirmation", {}, Type::kSwitch});
-  return Waiting(&AwaitDeletion, std::move(verb));
+  Verb verb = MakeVerb("delete", endpoints::kDeleteInstance,
+                       "Delete an instance with its disks, and wait until it is gone.",
+                       "delete web1", Nothing(), {kInstance, NamespaceFlag()});
+  return Confirmed({.loss = &LossByTag, .binds_scripts = true},
+                   WithTagSelection(Waiting<&AwaitDeletion>(std::move(verb))));
+}
+
+Result<void> FinishCreate(ApiClient& client, const Arguments& given, std::string& response) {
+  const std::string first = response;
+  auto created = Await<&AwaitCreationAndWarn>(client, given, response);
+  if (Has(given, "password")) TRY(KeepPassword(first, response));
+  return created;
 }
 
 Verb CreateVerb() {
@@ -255,11 +268,13 @@ Verb CreateVerb() {
                              &NewInstanceRequest::password, Type::kSwitch});
   verb.parameters.push_back(YesFlag());
   verb.prepare = &PrepareCreate;
-
-  return Waiting(&AwaitCreationAndWarn, std::move(verb));
+  verb.finish = &FinishCreate;
+  return verb;
 }
 
 Result<Outcome> PrintScreenshot(ApiClient& client, const Arguments& given, Style style) {
+  if (style == Style::kJson)
+    return Fail(Code::kInvalid, "--json cannot be used with screenshot, which prints a PNG");
   const std::string blob = TRY(client.Call(endpoints::kTakeScreenshot, {Text(given, "instance")}));
   const std::string picture = TRY(client.Call(endpoints::kDownloadBlob, {blob}));
   return Outcome{Render(RawText(), style, picture)};
@@ -301,15 +316,18 @@ std::vector<Verb> CopyVerbs() {
       MakeVerb("vdiconsole", endpoints::kGetViewerFile, "Open the screen with remote-viewer.",
                "vdiconsole web1", Nothing(), {kInstance});
   viewer.prepare = &FindViewer;
-  viewer.follow = &OpenViewer;
-  return {SnapshotVerb(),
-          viewer,
-          ListSnapshotsVerb(),
-          DeleteSnapshotVerb(),
-          screenshot,
-          MakeVerb("vdiconsolefile", endpoints::kGetViewerFile,
-                   "Print a file for remote-viewer. Its password is valid for a few minutes.",
-                   "vdiconsolefile web1 > web1.vv", RawText(), {kInstance})};
+  viewer.finish = [](ApiClient& client, const Arguments& given, std::string& response) {
+    return OpenViewer(client, given, std::exchange(response, "null"));
+  };
+  return {
+      SnapshotVerb(),
+      Hidden(viewer),
+      ListSnapshotsVerb(),
+      DeleteSnapshotVerb(),
+      screenshot,
+      Hidden(MakeVerb("vdiconsolefile", endpoints::kGetViewerFile,
+                      "Print a file for remote-viewer. Its password is valid for a few minutes.",
+                      "vdiconsolefile web1 > web1.vv", RawText(), {kInstance}))};
 }
 
 }  // namespace
@@ -322,21 +340,20 @@ Noun InstanceNoun() {
       {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), WithCloning(CreateVerb()),
        RestoreVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        RebuildVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
-       Waiting(&AwaitCreation,
-               MakeVerb(
-                   "await", endpoints::kGetInstance,
-                   "Wait until an instance is running. Fails as soon as it enters the error state.",
-                   "--async block await web1", InstanceRecord(), {kInstance})),
+       Waiting<&AwaitCreation>(MakeVerb(
+           "await", endpoints::kGetInstance,
+           "Wait until an instance is running. Fails as soon as it enters the error state.",
+           "--async block await web1", InstanceRecord(), {kInstance})),
        DeleteVerb(),
        MakeVerb("delete-after", endpoints::kSetDeleteAfter,
                 "Schedule the deletion of an instance, or cancel it.", "delete-after web1 2h",
                 InstanceRecord(), {kInstance, {"time", "90m, 8h, 2d, or never"}},
                 &DeleteAfterRequest),
-       Waiting(&AwaitDeletions,
-               MakeVerb("delete-all", endpoints::kDeleteAllInstances,
-                        "Delete all instances of the namespace with their disks, and wait until "
-                        "they are gone.",
-                        "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()})),
+       Hidden(Waiting<&AwaitDeletions>(
+           MakeVerb("delete-all", endpoints::kDeleteAllInstances,
+                    "Delete all instances of the namespace with their disks, and wait until "
+                    "they are gone.",
+                    "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()}))),
        MakeVerb("interfaces", endpoints::kListInstanceInterfaces, "List the NICs of an instance.",
                 "interfaces web1", Table(InterfaceColumns()), {kInstance}),
        AddInterfaceVerb(), ConsoleLogVerb(),
@@ -351,7 +368,7 @@ Noun InstanceNoun() {
   for (const Verb& verb : TagVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : FloatVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : PortVerbs()) noun.verbs.push_back(verb);
-  noun.verbs.push_back(SshCommand());
+  noun.verbs.push_back(Hidden(SshCommand()));
   for (const Verb& verb : SshConfigVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : StreamVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : CopyVerbs()) noun.verbs.push_back(verb);

@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/base/typed_value.h"
+#include "node/cli/args/confirmation.h"
 #include "node/cli/client.h"
 #include "node/cli/files/stored_images.h"
 #include "node/cli/output/terminal.h"
@@ -118,9 +119,15 @@ Result<json> Disks(const Arguments& given) {
   return disks;
 }
 
+/// "-" is standard input.
 Result<std::string> ReadFile(const std::string& path) {
   constexpr std::size_t kMostBytes = 64 << 20;  // no node can be configured to accept more
-  auto text = ReadWhole(path, kMostBytes);
+  // A job builds its request more than once, but a pipe can be read only once.
+  const auto standard_input = [] {
+    static const auto bytes = ReadWhole("/dev/stdin", kMostBytes);
+    return bytes;
+  };
+  auto text = path == "-" ? standard_input() : ReadWhole(path, kMostBytes);
   if (!text) text.error().code = Code::kInvalid;
   return text;
 }
@@ -255,8 +262,9 @@ std::vector<Parameter> InstanceParameters() {
           kNetworkFlag,
           kNetworkSpec,
           {"-i,--sshkey FILE", "SSH public key file to authorize for login"},
-          {"-I,--sshkeydata KEY", "the SSH public key itself"},
-          {"-u,--userdata FILE", "file with user data: a script or a cloud-config"},
+          {"-I,--sshkeydata KEY", "the SSH public key itself; '' for none"},
+          {"-u,--userdata FILE",
+           "file with user data: a script or a cloud-config; - for standard input"},
           {"-U,--encodeduserdata BASE64", "user data in base64"},
           {"-p,--placement NODE", "the node to run on", &InstanceCreate::placed_on},
           {"-V,--videospec SPEC", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
@@ -317,10 +325,11 @@ Result<json> InstanceRequest(const Arguments& typed) {
   return body;
 }
 
-void AddOwnKey(json& body) {
-  const auto key = EnsureOwnKey();
-  if (key) body["ssh_key"] = key->text;
-  if (!key) Warn(key.error().message);
+Result<void> AddOwnKey(json& body) {
+  auto key = EnsureOwnKey();
+  if (!key) key.error().message += "; for an instance without a key, pass -I ''";
+  body["ssh_key"] = TRY(std::move(key)).text;
+  return {};
 }
 
 Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
@@ -343,7 +352,7 @@ Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) 
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
   if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone))
-    AddOwnKey(body);
+    TRY(AddOwnKey(body));
   if (body["network"].empty()) body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
   return {};
 }

@@ -22,7 +22,7 @@ Result<nlohmann::json> InstanceRequest(const Arguments& given);
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, nlohmann::json& body);
 
 /// Sets `ssh_key` to the user's key, or warns.
-void AddOwnKey(nlohmann::json& body);
+Result<void> AddOwnKey(nlohmann::json& body);
 
 /// Asks a person before a second instance gets a name. A script that reads the output goes on.
 Result<void> ConfirmTwin(ApiClient& client, const Arguments& given);

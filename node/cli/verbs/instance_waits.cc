@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/base/reference.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
@@ -63,6 +64,20 @@ Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& 
 
 Result<void> AwaitDeletions(ApiClient& client, std::string& answer) {
   return AwaitDeletionOf(client, TRY(ParseAnswer<std::vector<std::string>>(answer)));
+}
+
+Result<void> KeepPassword(const std::string& first, std::string& last) {
+  const auto instance = TRY(ParseAnswer<InstanceView>(first));
+  if (!instance.password) {
+    return Fail(Code::kConflict,
+                "the instance was created, but the response with its password was lost; to get a "
+                "new one: sf instance password {}",
+                ReferenceTo(instance.name_space, instance.name));
+  }
+  auto fields = TRY(ParseAnswer<JsonObject>(last));
+  fields[KeyOf(&InstanceView::password)] = *instance.password;
+  last = JsonText(fields);
+  return {};
 }
 
 bool HasFailed(const GroupView& group) {

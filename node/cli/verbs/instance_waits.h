@@ -21,6 +21,9 @@ Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& 
 /// Does the same for an `answer` that lists UUIDs.
 Result<void> AwaitDeletions(ApiClient& client, std::string& answer);
 
+/// Only the `first` response to a request for a password has it. This adds it to the `last` one.
+Result<void> KeepPassword(const std::string& first, std::string& last);
+
 /// Whether the problem of `group` ends a wait. It does not while all members exist and run, and one
 /// is still starting: that member is slow, or replaces the one that has failed.
 bool HasFailed(const GroupView& group);

@@ -55,7 +55,8 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   if (request.key_name == "") return Fail(Code::kInvalid, "--keyname is empty");
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
-  if (Has(given, "expires")) request.expires_in = TRY(Seconds("--expires", Text(given, "expires")));
+  if (Has(given, "expires"))
+    request.expires_in = TRY(Lifetime("--expires", Text(given, "expires")));
   if (Has(given, "parent")) request.parent = Text(given, "parent");
   if (const json limits = TRY(AmountsOf(given)); !limits.empty())
     request.limits = TRY(ReadRequest<LimitsRequest>(limits));

@@ -2,11 +2,11 @@
 #include "node/cli/verbs/keys.h"
 
 #include <fmt/ranges.h>
-#include <unistd.h>
 
+#include "node/cli/args/confirmation.h"
+#include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
-#include "node/cli/perform.h"
 #include "node/types/endpoints/namespaces.h"
 
 namespace sf::cli {
@@ -43,37 +43,40 @@ std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
            &KeyRequest::expires_in, Type::kSeconds}};
 }
 
-/// On a terminal, asks before the last key is deleted.
-Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*body*/) {
-  if (::isatty(STDIN_FILENO) != 1) return {};
-  const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
-  if (keys != All(given, "keyname")) return {};
-  return Confirm(fmt::format(
+Result<std::string> LossOfLastKey(ApiClient& client, const Target& target) {
+  const std::string& name_space = Text(target.given, "namespace");
+  if (TRY(client.Call(endpoints::kListKeys, {name_space})) != All(target.given, "keyname"))
+    return "";
+  return fmt::format(
       "This is the last key of {}. Users cannot log in until an administrator adds a new key.",
-      Text(given, "namespace")));
+      name_space);
 }
 
-Result<void> WarnOfGrants(ApiClient& /*client*/, const Arguments& given,
-                          const std::string& answer) {
+/// Its result lists the access that the key has granted, and that remains.
+Result<Outcome> DeleteKey(ApiClient& client, const Arguments& given, Style style) {
   const std::string& deleted = Text(given, "keyname");
-  const auto grants = TRY(ParseAnswer<KeyGrantsView>(answer));
+  std::string response;
+  const KeyGrantsView grants = TRY(client.Call(
+      endpoints::kDeleteKey, {Text(given, "namespace"), deleted}, {}, {.text = &response}));
+  json lines = json::array();
   for (const KeyView& key : grants.keys) {
-    Warn(
+    lines.push_back(
         fmt::format("key {0} of {1} originates from key {2} and is still valid; to delete it: sf "
                     "namespace delete-key {1} {0}",
                     key.name, key.name_space, deleted));
   }
   for (const GrantedTrustView& trust : grants.trusts) {
-    Warn(
+    lines.push_back(
         fmt::format("{0} still trusts {1}, a trust that originates from key {2}; to remove it: sf "
                     "namespace remove-trust {0} {1}",
                     trust.name_space, trust.trusted, deleted));
   }
   if (!grants.untraced_keys.empty()) {
-    Warn(fmt::format("these keys are from an older release, so {} may have set them: {:.1000}",
-                     deleted, fmt::to_string(fmt::join(grants.untraced_keys, ", "))));
+    lines.push_back(
+        fmt::format("these keys are from an older release, so {} may have set them: {:.1000}",
+                    deleted, fmt::to_string(fmt::join(grants.untraced_keys, ", "))));
   }
-  return {};
+  return Outcome{Render(Lines(), style, style == Style::kJson ? response : JsonText(lines))};
 }
 
 }  // namespace
@@ -103,9 +106,8 @@ Verb DeleteKeyVerb() {
                "Delete a key, and list the keys and trusts created with it. Those are kept.",
                "delete-key team1 deploy", Nothing(),
                {{"namespace", "its name"}, {"keyname", "name of the key"}});
-  verb.prepare = &ConfirmLastKey;
-  verb.follow = &WarnOfGrants;
-  return verb;
+  verb.run = &DeleteKey;
+  return Confirmed({.loss = &LossOfEach<&LossOfLastKey>}, std::move(verb));
 }
 
 }  // namespace sf::cli

@@ -63,7 +63,8 @@ Result<void> CheckIsNotPlain(const std::string& url) {
               url, plain);
 }
 
-void WarnOfOverrides(const json& login, const Environment& environment) {
+/// kConflict if a variable takes precedence over `login`.
+Result<void> CheckIsNotOverridden(const json& login, const Environment& environment) {
   constexpr std::pair<const char*, const char*> kVariables[] = {
       {"SHAKENFIST_API_URL", "apiurl"},
       {"SHAKENFIST_NAMESPACE", "namespace"},
@@ -71,9 +72,10 @@ void WarnOfOverrides(const json& login, const Environment& environment) {
   for (const auto& [variable, field] : kVariables) {
     const auto set = environment.find(variable);
     if (set != environment.end() && !set->second.empty() && set->second != TextAt(login, field))
-      Warn(fmt::format("{0} is set and overrides this login; to use the login: unset {0}",
-                       variable));
+      return Fail(Code::kConflict,
+                  "{0} is set and overrides this login; to use the login: unset {0}", variable);
   }
+  return {};
 }
 
 }  // namespace
@@ -141,7 +143,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
     login["nodes"] = fmt::format("{}", fmt::join(all.begin() + 1, all.end(), ","));
   // The file is opened again, so that no other login waits for the prompt or the server.
   TRY(TRY(LoginFile::Open(environment)).Use(login));
-  WarnOfOverrides(login, environment);
+  if (const auto used = CheckIsNotOverridden(login, environment); !used) Warn(used.error().message);
   return fmt::format("Logged in to {} as {}; the settings are in {}\n", settings.url,
                      settings.name_space, path.string());
 }
@@ -150,8 +152,8 @@ Result<std::string> UseLogin(const std::string& name, const Environment& environ
   LoginFile file = TRY(LoginFile::Open(environment));
   if (name.empty()) return file.List();
   const json login = TRY(file.Find(name));
+  TRY(CheckIsNotOverridden(login, environment));
   TRY(file.Use(login));
-  WarnOfOverrides(login, environment);
   return fmt::format("Now using {}\n", LoginFile::NameOf(login));
 }
 

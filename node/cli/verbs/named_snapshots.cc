@@ -65,7 +65,7 @@ Result<void> TakeInSeries(ApiClient& client, const Arguments& given, const std::
     return Fail(Code::kInvalid,
                 "--keep must wait for the snapshot and cannot be used with --async continue");
   TRY(RequestInTurn(client, given, series, answer));
-  TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, answer));
+  TRY(AwaitNamedSnapshot(client, answer));
   const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));
   const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));
   for (const std::string& name : ExpiredInSeries(all, series, taken.name, keep)) {
@@ -148,15 +148,13 @@ Result<std::vector<NamedSnapshotView>> SnapshotsOfDeleted(ApiClient& client,
 }
 
 Result<Outcome> TakeNamedSnapshot(ApiClient& client, const Arguments& given, Style style) {
-  const bool has_flag = Has(given, "name");
-  const std::string& name = Text(given, has_flag ? "name" : "snapshot");
+  const std::string& name = Text(given, Has(given, "name") ? "name" : "snapshot");
   std::string answer;
   if (Has(given, "keep")) {
     TRY(TakeInSeries(client, given, name, answer));
   } else {
     TRY(RequestSnapshot(client, given, name, answer));
-    TRY(AwaitNamedSnapshot(client, has_flag ? WaitLimit::kAsyncFlag : WaitLimit::kNoProgress,
-                           answer));
+    TRY(AwaitNamedSnapshot(client, answer));
   }
   const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));
   if (taken.flushed == false) Warn(fmt::format("snapshot {} {}", taken.name, kNotFlushed));

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/line_end.h"
 #include "node/base/text.h"
+#include "node/cli/args/confirmation.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/output/present.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
-#include "node/cli/perform.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/invitation.h"
 #include "node/cli/verbs/keys.h"
@@ -119,7 +120,7 @@ Verb DefaultReachVerb() {
 Result<json> StopAfterOf(const Arguments& given) {
   const std::string& time = Text(given, "time");
   if (Lowered(Trimmed(time)) == "never") return ToApi(StopAfterRequest());
-  const std::int64_t seconds = TRY(Seconds("time", time));
+  const std::int64_t seconds = TRY(Lifetime("time", time));
   if (seconds < StopAfterRequest::kShortestS || seconds > StopAfterRequest::kLongestS)
     return Fail(Code::kInvalid, "time must be between a minute and a year, or never");
   return ToApi(StopAfterRequest{seconds});
@@ -155,7 +156,8 @@ Verb PublicPortsVerb() {
 
 /// Without --with-content, the cluster refuses to delete a namespace with instances that have not
 /// failed.
-Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
+Result<std::string> LossOfContent(ApiClient& client, const Target& target) {
+  const Arguments& given = target.given;
   constexpr std::size_t kMostNamed = 20;
   const std::string name = WithoutBlankEnd(Text(given, "namespace"));
   std::vector<std::string> lost;
@@ -163,7 +165,7 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
        TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(name)))) {
     if (instance.name_space != name) continue;
     const bool has_failed = instance.state == InstanceState::kError;
-    if (!has_failed && !Has(given, "with-content")) return {};
+    if (!has_failed && !Has(given, "with-content")) return "";
     lost.push_back((has_failed ? "the failed instance " : "the instance ") + instance.name);
   }
   for (const ArtifactView& artifact :
@@ -179,21 +181,16 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
                 fmt::format("its children ({}) with all their content",
                             std::ranges::count(all, std::optional(name), &NamespaceView::parent)));
   }
-  if (lost.empty()) return {};
+  if (lost.empty()) return "";
   if (const std::size_t all = lost.size(); all > kMostNamed) {
     lost.resize(kMostNamed);
     lost.push_back(fmt::format("and {} more", all - kMostNamed));
   }
-  return Confirm(fmt::format("This also deletes {}.", fmt::join(lost, ", ")));
-}
-
-Result<void> PrepareDeletion(ApiClient& client, const Arguments& given, json& /*body*/) {
-  return MayAsk(given) ? ConfirmContent(client, given) : Result<void>();
+  return fmt::format("This also deletes {}.", fmt::join(lost, ", "));
 }
 
 /// Repeats the call until the namespace is gone, because its nodes need time for the instances.
 Result<Outcome> DeleteWithContent(ApiClient& client, const Arguments& given, Style style) {
-  if (MayAsk(given)) TRY(ConfirmContent(client, given));
   const std::string& name = Text(given, "namespace");
   const CleanRequest request{
       {.confirm = true, .name_space = name}, /*with_namespace=*/true, Has(given, "children")};
@@ -223,17 +220,14 @@ Verb DeleteNamespaceVerb() {
       "delete team1", Nothing(),
       {kNamespace,
        {"--with-content", "also delete its groups, instances and networks", {}, Type::kSwitch},
-       {"--children", "with --with-content, also delete its children", {}, Type::kSwitch},
-       YesFlag()});
-  verb.prepare = &PrepareDeletion;
+       {"--children", "with --with-content, also delete its children", {}, Type::kSwitch}});
   verb.adapt = [](Verb& chosen, const Arguments& given) -> Result<void> {
     if (!Has(given, "with-content"))
       return CheckLacks(given, {"children"}, "requires --with-content");
-    chosen.calls = {Call{endpoints::kCleanNamespace}};
     chosen.run = &DeleteWithContent;
     return {};
   };
-  return verb;
+  return Confirmed({.loss = &LossOfEach<&LossOfContent>}, std::move(verb));
 }
 
 Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {

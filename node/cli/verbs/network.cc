@@ -55,7 +55,7 @@ Result<json> NetworkRequest(const Arguments& given) {
 }
 
 /// Says on standard error that a network in use is deleted with the last of its instances.
-Result<void> TellWaiting(ApiClient&, const Arguments& given, const std::string& answer) {
+Result<void> TellWaiting(ApiClient&, const Arguments& given, std::string& answer) {
   const auto network = TRY(ParseAnswer<NetworkView>(answer));
   if (network.state != NetworkState::kDeleteWait) return {};
   const std::string users =
@@ -73,7 +73,7 @@ Verb DeleteVerb() {
       MakeVerb("delete", endpoints::kDeleteNetwork,
                "Delete a network. If it is in use, it is deleted when its last instance is.",
                "delete front", Nothing(), {kNetwork, NamespaceFlag()});
-  verb.follow = &TellWaiting;
+  verb.finish = &TellWaiting;
   return verb;
 }
 
@@ -204,9 +204,9 @@ Noun NetworkNoun() {
        MakeVerb("undelete", endpoints::kUndeleteNetwork,
                 "Cancel the pending deletion of a network.", "undelete front", Nothing(),
                 {kNetwork}),
-       MakeVerb("delete-all", endpoints::kDeleteAllNetworks,
-                "Delete all networks of the namespace.", "delete-all --confirm", Lines(),
-                {ConfirmFlag(), NamespaceFlag()}),
+       Hidden(MakeVerb("delete-all", endpoints::kDeleteAllNetworks,
+                       "Delete all networks of the namespace.", "delete-all --confirm", Lines(),
+                       {ConfirmFlag(), NamespaceFlag()})),
        MakeVerb("instances", endpoints::kListNetworkInterfaces, "List the instances in a network.",
                 "instances front",
                 Table({{"INSTANCE", &InterfaceView::instance_uuid},

@@ -24,7 +24,7 @@ Result<double> Threshold(const Arguments& given) {
 }
 
 /// Fails with the names of the processes if there are any, so that a script notices them.
-Result<void> FindHogs(ApiClient& client, const Arguments& given, const std::string& answer) {
+Result<void> FindHogs(ApiClient& client, const Arguments& given, std::string& answer) {
   constexpr std::string_view kPrefix = "process_cpu_fraction_";
   const double threshold = TRY(Threshold(given));
   const auto& ignored = All(given, "ignore");
@@ -50,8 +50,8 @@ Verb HogsVerb() {
                "cpuhogs -t 0.5", Nothing(),
                {{"-t,--threshold", "limit as a fraction of a CPU (default 0.25)"},
                 {"-i,--ignore NAME", "process to ignore, like sf-node", {}, Type::kMany}});
-  verb.follow = &FindHogs;
-  return verb;
+  verb.finish = &FindHogs;
+  return Hidden(verb);
 }
 
 Verb ShowVerb() {
@@ -132,24 +132,24 @@ Noun NodeNoun() {
        MakeVerb("undrain", endpoints::kUndrainNode, "Allow instances to be placed on a node again.",
                 "undrain n1", Nothing(), {kNode}),
        DeleteNodeVerb(),
-       MakeVerb("locks", endpoints::kListWork,
-                "Print the running operations of all nodes, as JSON.", "locks", Json()),
-       MakeVerb("processes", endpoints::kGetProcessMetrics,
-                "Print CPU and memory usage of sf-node and each QEMU on a node, as JSON.",
-                "processes n1", Json(), {kNode}),
-       MakeVerb("resources", endpoints::kListNodeEvents,
-                "Show the capacity of a node and how much of it is used.", "resources n1",
-                Table({{"NODE", &EventView::fqdn},
-                       {"CPUS", {&EventView::extra, &ResourcesExtra::cpus_limit}},
-                       {"USED", {&EventView::extra, &ResourcesExtra::cpus_used}},
-                       {"MEMORY MB", {&EventView::extra, &ResourcesExtra::memory_mb_limit}},
-                       {"USED", {&EventView::extra, &ResourcesExtra::memory_mb_used}},
-                       {"DISK GB", {&EventView::extra, &ResourcesExtra::disk_gb_limit}},
-                       {"USED", {&EventView::extra, &ResourcesExtra::disk_gb_used}}}),
-                {kNode},
-                [](const Arguments&) -> Result<json> {
-                  return ToApi(EventQuery{.event_type = "resources", .limit = 1});
-                }),
+       Hidden(MakeVerb("locks", endpoints::kListWork,
+                       "Print the running operations of all nodes, as JSON.", "locks", Json())),
+       Hidden(MakeVerb("processes", endpoints::kGetProcessMetrics,
+                       "Print CPU and memory usage of sf-node and each QEMU on a node, as JSON.",
+                       "processes n1", Json(), {kNode})),
+       Hidden(MakeVerb("resources", endpoints::kListNodeEvents,
+                       "Show the capacity of a node and how much of it is used.", "resources n1",
+                       Table({{"NODE", &EventView::fqdn},
+                              {"CPUS", {&EventView::extra, &ResourcesExtra::cpus_limit}},
+                              {"USED", {&EventView::extra, &ResourcesExtra::cpus_used}},
+                              {"MEMORY MB", {&EventView::extra, &ResourcesExtra::memory_mb_limit}},
+                              {"USED", {&EventView::extra, &ResourcesExtra::memory_mb_used}},
+                              {"DISK GB", {&EventView::extra, &ResourcesExtra::disk_gb_limit}},
+                              {"USED", {&EventView::extra, &ResourcesExtra::disk_gb_used}}}),
+                       {kNode},
+                       [](const Arguments&) -> Result<json> {
+                         return ToApi(EventQuery{.event_type = "resources", .limit = 1});
+                       })),
        HogsVerb(), EventsVerb("node", endpoints::kListNodeEvents, "events n1"),
        SetMetadataVerb("node", endpoints::kNodeMetadata, "set-metadata n1 rack 7"),
        DeleteMetadataVerb("node", endpoints::kNodeMetadata, "delete-metadata n1 rack")}};

@@ -10,8 +10,10 @@
 #include <thread>
 #include <vector>
 
+#include "node/cli/args/confirmation.h"
+#include "node/cli/output/exit_status.h"
+#include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/perform.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/endpoints/restore.h"
 #include "node/types/endpoints/service.h"
@@ -124,9 +126,9 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
   const std::string table = TRY(Present(client, DrainedInstances(), style, answer));
   const auto left = SettledContents(client, node);
   if (!left) {
-    Warn(
-        fmt::format("cannot determine which files are left on {}: {}", node, left.error().message));
-    return Outcome{table};
+    const std::string message = fmt::format("{} is drained, but what is left on it is unknown: {}",
+                                            node, left.error().message);
+    return Outcome{table, ReportError({left.error().code, message})};
   }
   std::string advice = WhatIsLeft(node, *left);
   if (advice.empty()) advice = WhatIsDamaged(client, node);
@@ -143,12 +145,13 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
       node)};
 }
 
-void NameRestorable(ApiClient& client, const std::vector<InstanceView>& instances) {
-  if (instances.empty()) return;
+Result<void> NameRestorable(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
+  const auto left = client.Call(endpoints::kGetNodeContents, {Text(given, "node")});
+  if (!left || left->instances.empty()) return {};
   const auto snapshots = client.Call(endpoints::kFindNamedSnapshots);
-  if (!snapshots) return;
+  if (!snapshots) return {};
   std::vector<std::string> names;
-  for (const InstanceView& instance : instances) {
+  for (const InstanceView& instance : left->instances) {
     const auto is_usable = [&](const NamedSnapshotView& one) {
       return one.current_instance_uuid == instance.uuid && one.state == SnapshotState::kCreated &&
              !one.error_message;
@@ -156,35 +159,31 @@ void NameRestorable(ApiClient& client, const std::vector<InstanceView>& instance
     if (!instance.group_uuid && std::ranges::any_of(*snapshots, is_usable))
       names.push_back(instance.name_space + "/" + instance.name);
   }
-  if (names.empty()) return;
+  if (names.empty()) return {};
   Warn(
       fmt::format("these instances have snapshots: {}. After the deletion, sf instance restore "
                   "NAMESPACE/NAME restores each one, if another node has its snapshot",
                   fmt::join(names, ", ")));
+  return {};
 }
 
-Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
-                                 nlohmann::json& /*body*/) {
-  const std::string& node = Text(given, "node");
-  const auto left = client.Call(endpoints::kGetNodeContents, {node});
-  if (left) NameRestorable(client, left->instances);
-  if (!MayAsk(given)) return {};
-  if (!left) return tl::unexpected(left.error());
+Result<std::string> LossWithNode(ApiClient& client, const Target& target) {
+  const std::string& node = Text(target.given, "node");
+  const NodeContentsView left = TRY(client.Call(endpoints::kGetNodeContents, {node}));
   std::vector<std::string> instances, files, losses;
-  instances.reserve(left->instances.size());
-  for (const InstanceView& one : left->instances)
+  instances.reserve(left.instances.size());
+  for (const InstanceView& one : left.instances)
     instances.push_back(one.name_space + "/" + one.name);
-  for (const StrandedFileView& file : left->files) {
+  for (const StrandedFileView& file : left.files) {
     if (file.last_copy) files.push_back(file.name);
   }
   if (!instances.empty()) losses.push_back(CountAndName(instances, "instance"));
   if (!files.empty()) losses.push_back("the last copy of " + CountAndName(files, "file"));
-  if (losses.empty()) return {};
-  return Confirm(fmt::format("This deletes {} with {}.", node, fmt::join(losses, " and ")));
+  if (losses.empty()) return "";
+  return fmt::format("This deletes {} with {}.", node, fmt::join(losses, " and "));
 }
 
-Result<void> NameNextSteps(ApiClient& client, const Arguments& given,
-                           const std::string& /*answer*/) {
+Result<void> NameNextSteps(ApiClient& client, const Arguments& given, std::string& /*response*/) {
   Warn(
       fmt::format("the host of {} still has the cluster's secrets. To revoke its access, run this "
                   "on a node: sudo sf-node rotate-secrets",
@@ -204,7 +203,7 @@ Verb DrainNodeVerb() {
       MakeVerb("drain", endpoints::kDrainNode,
                "Stop placing instances on a node, copy its files to others, and show what is left.",
                "drain n1", DrainedInstances(), {{"node", "its name"}});
-  verb.calls.push_back({endpoints::kGetNodeContents});
+  verb.calls.push_back(endpoints::kGetNodeContents);
   verb.run = &DrainNode;
   return verb;
 }
@@ -215,11 +214,10 @@ Verb DeleteNodeVerb() {
                        Nothing(),
                        {{"node", "its name"},
                         {"--force", "even if it has the last replica of a file",
-                         &NodeDeletion::force, Type::kSwitch},
-                        YesFlag()});
-  verb.prepare = &ConfirmNodeDeletion;
-  verb.follow = &NameNextSteps;
-  return verb;
+                         &NodeDeletion::force, Type::kSwitch}});
+  verb.prepare = &NameRestorable;
+  verb.finish = &NameNextSteps;
+  return Confirmed({.loss = &LossOfEach<&LossWithNode>}, std::move(verb));
 }
 
 }  // namespace sf::cli

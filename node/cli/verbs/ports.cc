@@ -67,18 +67,18 @@ Verb PublishVerb(const PublishEndpoints& publish, std::string_view help, std::st
       {"--public", "publish the port on each node's own address", {}, Type::kSwitch});
   parameters.push_back(SourcesFlag());
   return {.name = "publish",
-          .calls = {Call{publish.plain}, Call{publish.with_public}, Call{publish.with_sources}},
+          .calls = {publish.plain, publish.with_public, publish.with_sources},
           .help = help,
           .example = example,
           .view = PublishedView(),
           .parameters = std::move(parameters),
-          .body = &PublishRequestOf,
           .adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
             enum : std::uint8_t { kPlain, kWithPublic, kWithSources };  // as in `calls`
             const auto other = Has(given, "public") ? kWithPublic : kPlain;
             verb.calls = {verb.calls.at(Has(given, "from") ? kWithSources : other)};
             return {};
-          }};
+          },
+          .body = &PublishRequestOf};
 }
 
 std::vector<Verb> PortVerbs() {

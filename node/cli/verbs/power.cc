@@ -20,8 +20,7 @@ Verb Power(std::string_view name, const endpoints::Operation& endpoint, std::str
 }
 
 /// A guest needs time to shut down, or ignores the request.
-Result<void> WaitUntilOff(ApiClient& client, const Arguments& given,
-                          const std::string& /*answer*/) {
+Result<void> WaitUntilOff(ApiClient& client, const Arguments& given, std::string& /*response*/) {
   InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
   Progress progress("the node keeps asking the guest to shut down");
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
@@ -39,8 +38,7 @@ Result<void> WaitUntilOff(ApiClient& client, const Arguments& given,
 }
 
 /// The start has succeeded, so a failure to read the instance is no error.
-Result<void> PrintStopTime(ApiClient& client, const Arguments& given,
-                           const std::string& /*answer*/) {
+Result<void> PrintStopTime(ApiClient& client, const Arguments& given, std::string& /*response*/) {
   const auto instance = client.Call(endpoints::kGetInstance, {Text(given, "instance")});
   if (!instance || !instance->stop_at) return {};
   fmt::print(stderr, "{} will be stopped in {}, at {}. For more time, start it again.\n",
@@ -50,11 +48,19 @@ Result<void> PrintStopTime(ApiClient& client, const Arguments& given,
 }
 
 Verb StartVerb() {
-  Verb verb = Power("poweron", endpoints::kPowerOnInstance,
+  Verb verb = Power("start", endpoints::kPowerOnInstance,
                     "Power on an instance. In a namespace with stop-after, this also sets a new "
                     "stop time.",
-                    "poweron web1");
-  verb.follow = &PrintStopTime;
+                    "start web1");
+  verb.finish = &PrintStopTime;
+  return verb;
+}
+
+Verb PowerOnVerb() {
+  Verb verb = Hidden(StartVerb());
+  verb.name = "poweron";
+  verb.help = "The same as start.";
+  verb.example = "poweron web1";
   return verb;
 }
 
@@ -62,7 +68,7 @@ Verb StopVerb() {
   Verb verb = Power("stop", endpoints::kShutDownInstance,
                     "Ask the operating system to shut down, and wait until the instance is off.",
                     "stop web1");
-  verb.follow = &WaitUntilOff;
+  verb.finish = &WaitUntilOff;
   return verb;
 }
 
@@ -70,7 +76,7 @@ Verb RebootVerb() {
   Verb reboot = Power("reboot", endpoints::kRebootInstance,
                       "Reboot an instance, or reset it with --hard.", "reboot web1 --hard");
   reboot.adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
-    if (Has(given, "hard")) verb.calls = {Call{endpoints::kResetInstance}};
+    if (Has(given, "hard")) verb.calls = {endpoints::kResetInstance};
     return {};
   };
   reboot.parameters.push_back(
@@ -84,9 +90,10 @@ Verb RebootVerb() {
 
 std::vector<Verb> PowerVerbs() {
   return {
-      WithTagSelection(RebootVerb()),
-      WithTagSelection(StopVerb()),
       WithTagSelection(StartVerb()),
+      WithTagSelection(PowerOnVerb()),
+      WithTagSelection(StopVerb(), TagSelection::kPoweredOn),
+      WithTagSelection(RebootVerb(), TagSelection::kPoweredOn),
       WithTagSelection(Power("poweroff", endpoints::kPowerOffInstance,
                              "Power off an instance immediately, without a clean shutdown.",
                              "poweroff web1")),

@@ -5,10 +5,9 @@
 
 #include "node/base/number.h"
 #include "node/base/typed_value.h"
+#include "node/cli/args/confirmation.h"
 #include "node/cli/files/stored_images.h"
-#include "node/cli/output/terminal.h"
 #include "node/cli/verbs/instance_waits.h"
-#include "node/cli/verbs/named_snapshots.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
 
@@ -18,82 +17,25 @@ namespace {
 using nlohmann::json;
 
 /// The dry run refuses and warns before the question is asked.
-Result<ChangeView> TryRebuild(ApiClient& client, const Arguments& given,
-                              const endpoints::Operation& endpoint, json body) {
-  body[KeyOf(&InstanceRebuild::dry_run)] = true;
-  return ParseAnswer<ChangeView>(
-      TRY(client.CallForText(endpoint, {Text(given, "instance")}, body)));
+Result<std::string> LossOfRebuild(ApiClient& client, const Target& target) {
+  const std::string& instance = Text(target.given, "instance");
+  const bool is_undo = Has(target.given, "undo");
+  const endpoints::Operation& rebuild = endpoints::kRebuildInstance;
+  json trial = target.body;
+  trial[KeyOf(&InstanceRebuild::dry_run)] = true;
+  const auto change = TRY(ParseAnswer<ChangeView>(
+      TRY(client.CallForText(is_undo ? endpoints::kUndoRebuild : rebuild, {instance}, trial))));
+  return LossOfReplacement(
+      client, target.given, instance, change,
+      is_undo ? instance + " will revert to the disks and settings from before its last rebuild."
+              : fmt::format("All data on the disks of {} will be lost. To keep it: {}.", instance,
+                            WayToKeepData(instance)));
 }
 
-/// Asks the `question`, and adds what the `change` does to the present disks.
-Result<void> ConfirmRebuild(ApiClient& client, const Arguments& given, const ChangeView& change,
-                            std::string question) {
-  const bool has_other_undo =
-      !Has(given, "undo") &&
-      TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")})).undo_until.has_value();
-  if (!change.keeps_old_disks.has_value()) {
-    if (has_other_undo) question += " --undo can still restore the last guest that started.";
-    return Confirm(question);
-  }
-  question +=
-      change.undo_s == 0
-          ? " This cannot be undone."
-          : fmt::format(" --undo can restore the current disks for up to {}.",
-                        AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
-  if (has_other_undo)
-    question += " The disks from before the last rebuild will be permanently deleted.";
-  return Confirm(question);
+Result<void> PrepareRebuild(ApiClient& client, const Arguments& /*given*/, json& body) {
+  return body.is_object() ? UploadLocalImages(client, body) : Result<void>();
 }
 
-Result<void> ConfirmFreshDisks(ApiClient& client, const Arguments& given, const json& body) {
-  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kRebuildInstance, body));
-  const std::string& instance = Text(given, "instance");
-  return ConfirmRebuild(client, given, change,
-                        fmt::format("All data on the disks of {} will be lost. To keep it: {}.",
-                                    instance, WayToKeepData(instance)));
-}
-
-Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& body) {
-  if (body.is_object()) TRY(UploadLocalImages(client, body));
-  if (MayAsk(given)) TRY(ConfirmFreshDisks(client, given, body));
-  // Scripts rebuild routinely, so only an overlap suggests a mistake.
-  const auto now = client.Call(endpoints::kGetInstance, {Text(given, "instance")});
-  if (now && now->undo_until && IsUnderConstruction(now->state))
-    Warn(now->name +
-         " is still being rebuilt or restored; another rebuild may delete the disks kept for "
-         "--undo");
-  SayIfInterrupted(
-      "the rebuild continues if the cluster has accepted it. A second rebuild deletes the disks "
-      "kept for --undo");
-  return {};
-}
-
-Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& body) {
-  TRY(AddDiskSize(given, body));
-  const std::string& instance = Text(given, "instance");
-  const auto dry_run = [&] { return TryRebuild(client, given, endpoints::kRestoreInstance, body); };
-  if (MayAsk(given)) {
-    const ChangeView change = TRY(dry_run());
-    const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {instance}));
-    const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, Text(given, "snapshot")))];
-    TRY(ConfirmRestore(client, given, change, snapshot));
-  }
-  return AnnounceRestore(client, given, instance, dry_run);
-}
-
-Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
-  if (MayAsk(given)) {
-    const ChangeView change = TRY(TryRebuild(client, given, endpoints::kUndoRebuild, body));
-    TRY(ConfirmRebuild(
-        client, given, change,
-        fmt::format("{} will revert to the disks and settings from before its last rebuild.",
-                    Text(given, "instance"))));
-  }
-  SayIfInterrupted("the undo continues if the cluster has accepted it. A second undo reverses it");
-  return {};
-}
-
-// If a node lacks the chosen endpoint, sf fails. It never makes another call instead.
 Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
   const bool is_undo = Has(given, "undo");
   if (!is_undo && !Has(given, "snapshot"))
@@ -103,12 +45,10 @@ Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
     return Fail(Code::kInvalid, "specify either an image or --{}, not both",
                 is_undo ? "undo" : "snapshot");
   if (!is_undo) {
-    verb.calls.front().endpoint = endpoints::kRestoreInstance;
-    verb.prepare = &PrepareRestore;
+    verb = *FindVerb(*FindNoun("instance"), "restore");
     return {};
   }
-  verb.calls.front().endpoint = endpoints::kUndoRebuild;
-  verb.prepare = &PrepareUndo;
+  verb.calls = {endpoints::kUndoRebuild};
   return CheckLacks(given, {"snapshot", "cpus", "memory", "disk-size", "placement"},
                     "cannot be used with --undo, which restores the previous settings");
 }
@@ -122,35 +62,28 @@ Result<void> AddDiskSize(const Arguments& given, json& body) {
   return {};
 }
 
-Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const ChangeView& change,
-                            const NamedSnapshotView& snapshot) {
-  if (snapshot.flushed == false)
-    client.WarnOnce(fmt::format("snapshot {} {}", snapshot.name, kNotFlushed));
-  // The typed UUID may be that of a predecessor.
-  Arguments current = given;
-  if (snapshot.current_instance_uuid) current["instance"] = {*snapshot.current_instance_uuid};
-  const char* const since = snapshot.has_run_since
-                                ? "The guest has run since then; its changes will be lost."
-                                : "The guest has not run since then.";
-  return ConfirmRebuild(
-      client, current, change,
-      fmt::format("{} will be restored to snapshot {}, taken {} ago. {}", Text(given, "instance"),
-                  snapshot.name, AgeInWords(snapshot.created_at), since));
-}
-
-Result<void> AnnounceRestore(ApiClient& client, const Arguments& given, const std::string& instance,
-                             const std::function<Result<ChangeView>()>& dry_run) {
-  if (!MayAsk(given) && !instance.empty()) {
-    const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
-    if (now.undo_until && TRY(dry_run()).keeps_old_disks.has_value()) {
-      Warn(fmt::format("this deletes the disks that {} had before its last restore or rebuild",
-                       now.name));
-    }
+Result<std::string> LossOfReplacement(ApiClient& client, const Arguments& given,
+                                      const std::string& instance, const ChangeView& change,
+                                      std::string effect) {
+  const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
+  const bool has_other_undo = now.undo_until && !Has(given, "undo");
+  const bool replaces_disks = change.keeps_old_disks.has_value();
+  // Once it is built, which may be at any moment, its own disks become the undo.
+  const bool loses_undo = has_other_undo && (replaces_disks || IsUnderConstruction(now.state));
+  const bool is_final = replaces_disks && change.undo_s == 0;
+  if (!loses_undo && !is_final && !MayAsk(given)) return "";
+  if (is_final) {
+    effect += " This cannot be undone.";
+  } else if (replaces_disks) {
+    effect += fmt::format(" --undo can restore the current disks for up to {}.",
+                          AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
   }
-  SayIfInterrupted(
-      "the restore continues if the cluster has accepted it. Check sf instance events before you "
-      "repeat it, because a second restore deletes the disks kept for --undo");
-  return {};
+  if (loses_undo) {
+    effect += " The disks from before the last rebuild will be permanently deleted.";
+  } else if (has_other_undo) {
+    effect += " --undo can still restore the last guest that started.";
+  }
+  return effect;
 }
 
 Verb RebuildVerb(View view) {
@@ -164,14 +97,17 @@ Verb RebuildVerb(View view) {
         &InstanceRebuild::image},
        {"--cpus COUNT", "virtual CPUs", &InstanceRebuild::cpus, Type::kNumber},
        {"--memory SIZE", "in MB, or with a unit: 2G", &InstanceRebuild::memory, Type::kMegabytes},
-       {"--snapshot", "restore the disks from this named snapshot", &InstanceRestore::snapshot},
-       {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"},
-       {"-p,--placement NODE", "with --snapshot: the node to run on", &InstanceRestore::placed_on},
-       {"--undo", "restore the disks and settings from before the last rebuild", {}, Type::kSwitch},
-       YesFlag()});
-  verb.prepare = &PrepareFreshDisks;
+       Hidden<Parameter>({"--snapshot", "the same as sf instance restore INSTANCE SNAPSHOT"}),
+       Hidden<Parameter>({"--disk-size", "with --snapshot: a larger first disk"}),
+       Hidden<Parameter>({"-p,--placement NODE", "with --snapshot: the node to run on"}),
+       {"--undo",
+        "restore the disks and settings from before the last rebuild",
+        {},
+        Type::kSwitch}});
   verb.adapt = &ChooseKindOfRebuild;
-  return Waiting(&AwaitCreation, std::move(verb));
+  verb.prepare = &PrepareRebuild;
+  return Confirmed({.loss = &LossOfEach<&LossOfRebuild>, .binds_scripts = true},
+                   Waiting<&AwaitCreation>(std::move(verb)));
 }
 
 std::string WayToKeepData(const std::string& instance) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "node/cli/args/verb.h"
@@ -15,15 +14,11 @@ Verb RebuildVerb(View view);
 /// Adds `--disk-size` to the request for a restore or a clone.
 Result<void> AddDiskSize(const Arguments& given, nlohmann::json& body);
 
-/// Asks before `snapshot` replaces the disks. `change` is the result of the dry run.
-Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const ChangeView& change,
-                            const NamedSnapshotView& snapshot);
-
-/// Call this before a restore of `instance`, after any question. If there was none, it warns that
-/// the restore deletes an undo. It also explains a later interruption. `instance` is empty if it is
-/// deleted.
-Result<void> AnnounceRestore(ApiClient& client, const Arguments& given, const std::string& instance,
-                             const std::function<Result<ChangeView>()>& dry_run);
+/// Says what a rebuild, restore or undo of `instance` destroys, after `effect`. `change` is the
+/// result of its dry run. For a script, the text is empty unless disks are lost for good.
+Result<std::string> LossOfReplacement(ApiClient& client, const Arguments& given,
+                                      const std::string& instance, const ChangeView& change,
+                                      std::string effect);
 
 /// Returns the two commands that rebuild `instance` with its data.
 std::string WayToKeepData(const std::string& instance);

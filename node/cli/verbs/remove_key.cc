@@ -110,7 +110,7 @@ Result<Outcome> RemoveKey(ApiClient& client, const Arguments& given, Style style
   if (removed.from_settings) said.push_back("Removed from the settings");
   for (const std::string& file : removed.files) said.push_back("Removed from " + file);
   for (const std::string& key : removed.keys) said.push_back("Removed key: " + key);
-  if (said.empty()) Warn(fmt::format("{} does not have this key", instance));
+  if (said.empty()) said.push_back(instance + " does not have this key");
   const nlohmann::json shown = {
       {"was_in_settings", removed.from_settings}, {"files", removed.files}, {"keys", removed.keys}};
   return Outcome{Render(Lines(), style, JsonText(style == Style::kJson ? shown : said))};

@@ -6,9 +6,11 @@
 #include <set>
 
 #include "node/base/reference.h"
+#include "node/cli/args/confirmation.h"
+#include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/perform.h"
 #include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/snapshot_waits.h"
@@ -152,7 +154,7 @@ Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& i
     Hint(fmt::format("instance {} belongs to namespace {}", chosen.instance_name,
                      chosen.name_space));
   std::string text = JsonText(ToApi(chosen));
-  TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, text));
+  TRY(AwaitNamedSnapshot(client, text));
   return ParseAnswer<NamedSnapshotView>(text);
 }
 
@@ -162,15 +164,32 @@ Result<Outcome> StartFrom(ApiClient& client, const endpoints::Operation& endpoin
   const std::string first = TRY(client.CallForText(endpoint, {snapshot.artifact_uuid}, body));
   if (!tags.empty()) {
     const auto made = TRY(ParseAnswer<InstanceView>(first));
-    const auto tagged = client.Call(endpoints::kChangeTags, {made.uuid}, {.add = tags});
-    if (!tagged)
-      Warn(fmt::format("{} did not get the tags: {}", made.name, tagged.error().message));
+    if (const auto tagged = client.Call(endpoints::kChangeTags, {made.uuid}, {.add = tags});
+        !tagged)
+      return Fail(tagged.error().code, "{} was created, but did not get its tags: {}", made.name,
+                  tagged.error().message);
   }
   std::string answer = first;
   TRY(AwaitInstanceFrom(client, snapshot, answer));
-  View view = InstanceVerb("restore").view;
-  if (body.contains("password")) TRY(AddPassword(first, view, answer));
-  return Outcome{TRY(Present(client, view, style, answer))};
+  if (body.contains("password")) TRY(KeepPassword(first, answer));
+  return Outcome{TRY(Present(client, InstanceVerb("restore").view, style, answer))};
+}
+
+/// The dry run refuses and warns before the question is asked.
+Result<std::string> LossOfRestore(ApiClient& client, const Arguments& given,
+                                  const NamedSnapshotView& snapshot, json body) {
+  if (!snapshot.current_instance_uuid || Has(given, "yes")) return "";
+  body[KeyOf(&SnapshotRestore::dry_run)] = true;
+  const auto change = TRY(ParseAnswer<ChangeView>(
+      TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, body))));
+  std::string effect =
+      fmt::format("{} will be restored to snapshot {}, taken {} ago. {}", Text(given, "instance"),
+                  snapshot.name, AgeInWords(snapshot.created_at),
+                  snapshot.has_run_since ? "The guest has run since then; its changes will be lost."
+                                         : "The guest has not run since then.");
+  if (snapshot.flushed == false) effect += fmt::format(" The snapshot {}.", kNotFlushed);
+  // The typed UUID may be that of a predecessor.
+  return LossOfReplacement(client, given, *snapshot.current_instance_uuid, change, effect);
 }
 
 Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, Style style) {
@@ -183,15 +202,7 @@ Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, S
   const NamedSnapshotView snapshot = TRY(ChooseSnapshot(client, Text(given, "instance"), name));
   // If somebody else restores a deleted instance meanwhile, the node refuses to replace that.
   body[KeyOf(&SnapshotRestore::replace)] = snapshot.current_instance_uuid.has_value();
-  const auto dry_run = [&]() -> Result<ChangeView> {
-    json trial = body;
-    trial[KeyOf(&SnapshotRestore::dry_run)] = true;
-    return ParseAnswer<ChangeView>(
-        TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, trial)));
-  };
-  if (snapshot.current_instance_uuid && MayAsk(given))
-    TRY(ConfirmRestore(client, given, TRY(dry_run()), snapshot));
-  TRY(AnnounceRestore(client, given, snapshot.current_instance_uuid.value_or(""), dry_run));
+  TRY(ConfirmLoss(given, TRY(LossOfRestore(client, given, snapshot, body))));
   auto restored = StartFrom(client, endpoints::kRestoreSnapshot, snapshot, body, style);
   if (!restored && restored.error().reason == Reason::kMustReplace)
     restored.error().message = "another request has just restored " + snapshot.instance_name;
@@ -220,11 +231,10 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
   const NamedSnapshotView snapshot =
       TRY(ChooseSnapshot(client, source.substr(0, slash), source.substr(slash + 1)));
   TRY(ConfirmTwin(client, given));
-  if (!body.contains("ssh_key")) AddOwnKey(body);
+  if (!body.contains("ssh_key")) TRY(AddOwnKey(body));
   return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style, tags);
 }
 
-// If a node lacks the endpoint, sf fails. It never falls back to an ordinary instance.
 Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
   if (!Has(given, "snapshot"))
     return CheckLacks(given, {"disk-size"},
@@ -259,7 +269,7 @@ Verb RestoreVerb(View view) {
       "restore web1 before", std::move(view),
       {{"instance", "its name or UUID"},
        {"[name]", "snapshot name (default: the newest)"},
-       {"--snapshot", "snapshot name, as an option"},
+       Hidden<Parameter>({"--snapshot", "the same as the argument NAME"}),
        {"--cpus COUNT", "virtual CPUs", &SnapshotRestore::cpus, Type::kNumber},
        {"--memory SIZE", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb,
         Type::kMegabytes},

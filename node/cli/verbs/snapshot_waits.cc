@@ -56,7 +56,7 @@ ByteProgress TransferOf(ApiClient& client, const NamedSnapshotView& snapshot) {
 
 }  // namespace
 
-Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string& answer) {
+Result<void> AwaitNamedSnapshot(ApiClient& client, std::string& answer) {
   const auto asked = TRY(ParseAnswer<NamedSnapshotView>(answer));
   std::vector<NamedSnapshotView> all = {asked};
   std::string list = "[" + answer + "]";
@@ -74,12 +74,8 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string&
           JsonText(nlohmann::json::parse(list).at(static_cast<std::size_t>(now - all.begin())));
       return true;
     }
-    if (limit == WaitLimit::kAsyncFlag && waited >= client.patience())
-      return Fail(Code::kNotReady,
-                  "the snapshot is not finished after {} s; it continues in the background",
-                  client.patience().count());
     TRY(stall.Check(waited, now->copied_bytes, now->total_bytes));
-    if (limit == WaitLimit::kNoProgress && waited >= next_detail && !stall.IsMoving(waited)) {
+    if (waited >= next_detail && !stall.IsMoving(waited)) {
       next_detail = waited + kDetailPeriod;
       const auto instance = client.Call(endpoints::kGetInstance, {asked.instance_uuid});
       if (instance) TRY(CheckIsNotStuck(*instance));
@@ -89,7 +85,7 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string&
   };
   // The name of the instance may end before the snapshot is done.
   return Watch(client, endpoints::kListNamedSnapshots, {asked.instance_uuid}, all, is_taken, &list,
-               limit == WaitLimit::kAsyncFlag ? Elapsed::max() : client::kMaxRestart);
+               client::kMaxRestart);
 }
 
 Result<void> AwaitInstanceFrom(ApiClient& client, const NamedSnapshotView& snapshot,

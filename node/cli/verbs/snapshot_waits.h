@@ -9,13 +9,8 @@
 // A large disk takes hours, so these waits go on as long as bytes move.
 namespace sf::cli {
 
-enum class WaitLimit {
-  kNoProgress,
-  kAsyncFlag,  ///< Scripts rely on that time in `snapshot --name`.
-};
-
 /// `answer` is a named snapshot, and becomes the finished one.
-Result<void> AwaitNamedSnapshot(ApiClient& client, WaitLimit limit, std::string& answer);
+Result<void> AwaitNamedSnapshot(ApiClient& client, std::string& answer);
 
 /// `answer` is an instance that starts from `snapshot`, and becomes the created one.
 Result<void> AwaitInstanceFrom(ApiClient& client, const NamedSnapshotView& snapshot,

@@ -66,14 +66,14 @@ std::string HostBlock(const std::string& hosts, const Guest& guest, const std::s
                      ShellQuoted(OwnPath()), flags, ProxyWord(ref), HostKeyAliasOf(guest));
 }
 
-Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, Style /*style*/) {
+Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, Style style) {
   const auto hosts = TRY(ListSshHosts(client));
   std::map<std::string, int> uses;
   for (const auto& instance :
        TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(client.name_space())))) {
     if (!IsEnding(instance.state)) ++uses[instance.name];
   }
-  Outcome outcome;
+  std::string text;
   for (const auto& [host, guest] : hosts) {
     const std::string name = guest.instance.name;
     // An administrator's bare name would also find the instance of a tenant.
@@ -88,9 +88,9 @@ Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, St
     } else if (uses.try_emplace(Lowered(name), 1).second) {
       patterns += " " + Lowered(patterns);  // Some editors write host names in lower case.
     }
-    outcome.text += HostBlock(patterns, guest, ref, LoginFlags(client.settings())) + "\n";
+    text += HostBlock(patterns, guest, ref, LoginFlags(client.settings())) + "\n";
   }
-  return outcome;
+  return Outcome{Render(RawText(), style, text)};
 }
 
 Result<Guest> FindGuest(ApiClient& client, const Arguments& given) {
@@ -114,11 +114,11 @@ Result<Outcome> ProxySsh(ApiClient& client, const Arguments& given, Style /*styl
   return Outcome{};
 }
 
-Result<Outcome> PrintHostKeys(ApiClient& client, const Arguments& given, Style /*style*/) {
+Result<Outcome> PrintHostKeys(ApiClient& client, const Arguments& given, Style style) {
   Guest guest = TRY(FindGuest(client, given));
   if (guest.login.host_keys.empty())
     TRY(AwaitGuest(client, guest, Awaited::kHostKeys, client.patience()));
-  return Outcome{KnownHosts(HostKeyAliasOf(guest), guest.login)};
+  return Outcome{Render(RawText(), style, KnownHosts(HostKeyAliasOf(guest), guest.login))};
 }
 
 }  // namespace

@@ -12,8 +12,8 @@
 #include "node/cli/args/moment.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/output/exit_status.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/perform.h"
 #include "node/types/endpoints/service.h"
 
 namespace sf::cli {

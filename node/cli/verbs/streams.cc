@@ -79,7 +79,7 @@ void HintAtLoopback(const std::string& why, const std::string& instance, std::ui
       here == 0 ? port : std::to_string(here), port, instance));
 }
 
-Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
+Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style style) {
   const std::string& instance = Text(given, "instance");
   const std::string& ports = Text(given, "ports");
   if (Text(given, "stdio") == "-") {
@@ -98,8 +98,10 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
     HintAtLoopback(why, instance, local, remote);
   };
   const auto port = TRY(LocalPort::Listen(client, instance, "tcp/" + there, here, report));
-  fmt::print("127.0.0.1:{} forwards to port {} of {}; press Ctrl-C to stop\n", port->port(), there,
-             instance);
+  const std::string notice =
+      fmt::format("127.0.0.1:{} forwards to port {} of {}; press Ctrl-C to stop\n", port->port(),
+                  there, instance);
+  fmt::print("{}", Render(RawText(), style, notice));
   std::fflush(stdout);
   port->Wait();
   return Outcome{};

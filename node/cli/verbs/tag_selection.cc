@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/tag_selection.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 
 #include "node/base/text.h"
-#include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
 
@@ -31,19 +30,14 @@ Result<std::vector<InstanceView>> ListTagged(ApiClient& client, const std::strin
 /// Returns why `verb` leaves the instance out, or an empty text.
 std::string_view ReasonToSkip(const Verb& verb, const InstanceView& instance) {
   if (instance.group_uuid) return "it is a member of a group";
-  const bool needs_guest = verb.name == "stop" || verb.name == "reboot";
+  const bool needs_guest = verb.tag_selection == TagSelection::kPoweredOn;
   return needs_guest && instance.power_state == PowerState::kOff ? "it is off" : "";
-}
-
-Result<void> ConfirmDeletion(const Arguments& given, const std::string& names) {
-  if (Has(given, "yes")) return {};
-  if (MayAsk(given)) return Confirm(fmt::format("This deletes {}, with all disks.", names));
-  return Fail(Code::kInvalid, "this would delete {}; confirm with --yes", names);
 }
 
 }  // namespace
 
-Verb WithTagSelection(Verb verb) {
+Verb WithTagSelection(Verb verb, TagSelection selection) {
+  verb.tag_selection = selection;
   verb.parameters.push_back(
       {"--tag TAG",
        "instead of names: all instances of the namespace with this tag, except group "
@@ -71,7 +65,6 @@ Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
                 is_in_children ? "; for those in its children, add --children" : "");
   }
   std::vector<Target> targets;
-  std::vector<std::string> labels;
   for (const InstanceView& instance : tagged) {
     const std::string label = instance.name_space == client.name_space()
                                   ? instance.name
@@ -80,16 +73,17 @@ Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
       fmt::print(stderr, "Skipping {}: {}\n", Printable(label), reason);
       continue;
     }
-    targets.push_back({instance.uuid, label});
-    labels.push_back(label);
+    targets.push_back({label, given});
+    targets.back().given["instance"] = {instance.uuid};
   }
-  if (targets.empty()) return targets;
-  const std::string names = fmt::to_string(fmt::join(labels, ", "));
-  if (verb.name == "delete") TRY(ConfirmDeletion(given, names));
-  if (verb.name != "delete" || !MayAsk(given))
-    fmt::print(stderr, "Selected {}\n", Printable(names));
   client.ActIn("");  // A UUID needs no namespace, and may be that of a child's instance.
   return targets;
+}
+
+std::string LabelsOf(const std::vector<Target>& targets) {
+  std::string labels;
+  for (const Target& target : targets) labels += (labels.empty() ? "" : ", ") + target.label;
+  return labels;
 }
 
 }  // namespace sf::cli

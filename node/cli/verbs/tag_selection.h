@@ -10,17 +10,13 @@
 namespace sf::cli {
 
 /// Gives a verb of instances the flags --tag and --children.
-Verb WithTagSelection(Verb verb);
+Verb WithTagSelection(Verb verb, TagSelection selection = TagSelection::kAll);
 
-/// Names an object of a command that has several.
-struct Target {
-  std::string reference;  ///< for requests
-  std::string label;      ///< for people
-};
-
-/// Returns the instances that --tag selects for `verb`, after naming them. For a deletion, it asks
-/// first. kNotFound if there are none.
+/// Returns the instances that --tag selects for `verb`. kNotFound if none has the tag.
 Result<std::vector<Target>> SelectByTag(ApiClient& client, const Verb& verb,
                                         const Arguments& given);
+
+/// Returns "web1, web2".
+std::string LabelsOf(const std::vector<Target>& targets);
 
 }  // namespace sf::cli

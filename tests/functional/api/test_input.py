@@ -31,9 +31,9 @@ ELSEWHERE = {
     "test_broken_jobs": ("instance ssh --reconnect",),
     "test_ssh_config": ("instance ssh --forward", "instance ssh --no-command"),
     "test_image_names": ("image delete --yes",),
-    "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
+    "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes",
+                          "namespace delete-key --yes"),
     "test_newcomers": ("instance create --yes",),
-    "test_rebuild": ("instance rebuild --yes",),
     "test_restrictions": ("instance float --from",),
     "test_tags": ("instance delete --yes",),
     "test_retiring": ("node delete --yes",),
@@ -96,7 +96,7 @@ class Input(SfTest):
         def request_of(*words):
             return self.run_sf(*words, SHAKENFIST_API_URL=f"http://127.0.0.1:{server.server_port}").stderr
 
-        silent = []
+        silent, reference = [], test_released.reference_of_sf()
         for name, flags in test_released.verbs_of():
             verb, flags = name.split()[1:], [flag for flag in flags if flag.startswith("--") and flag != "--help"]
             if len(verb) != 2 or not flags:
@@ -108,7 +108,7 @@ class Input(SfTest):
                 example = [*verb, "web", "1", "128", "-d", "1"]
             plain = request_of(*example)
             for flag in flags:
-                value = [VALUES.get(flag, "7")] if re.search(rf"(?m)^  (-\w, )?{flag} [A-Z]", text) else []
+                value = [VALUES.get(flag, "7")] if re.search(rf"(?m)^\| `(-\w, )?{flag} [A-Z]", reference[name]) else []
                 if request_of(*example[:3], flag, *value, *example[3:]) == plain:
                     silent.append(" ".join((*verb, flag)))
         self.assertCountEqual([flag for flags in ELSEWHERE.values() for flag in flags], silent)
@@ -126,11 +126,10 @@ class Input(SfTest):
 
     def test_sf_warns_at_once(self):
         done = self.run_sf("--async", "continue", "instance", "create", "warned", "1", "128", "-D", "size=1,buss=usb",
-                           "-U", user_data("packages: [git]\n"), "--delete-after", "800", "-i", __file__, "-I", SSH_KEY,
+                           "-U", user_data("packages: [git]\n"), "-I", SSH_KEY,
                            "--configdrive", "none")
         self.assertEqual(0, done.returncode, done)
-        for text in ("did you mean bus", "cloud-init ignores it", "800 has no unit, assuming seconds",
-                     "--sshkey has no effect", "configdrive is none"):
+        for text in ("did you mean bus", "cloud-init ignores it", "configdrive is none"):
             self.assertRegex(done.stderr, f"sf: warning: .*{text}")
 
     def test_sf_suggests_the_word_for_that_of_another_tool(self):

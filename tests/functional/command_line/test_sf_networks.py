@@ -78,7 +78,7 @@ class Networks(SfTest):
         self.fails(USAGE, "instance", "add-interface", "plugged")
         done = self.run_sf("instance", "add-interface", "plugged", "-n", "wide@10.5.0.9")
         self.assertEqual(0, done.returncode, done.stderr)
-        self.assertRegex(done.stderr, "might not configure the new interface.* sf instance poweron plugged\n$")
+        self.assertRegex(done.stderr, "might not configure the new interface.* sf instance start plugged\n$")
         added = done.stdout
         self.assertRegex(added, r"(?m)^Address: +10\.5\.0\.9$")
         interface = re.search(r"(?m)^UUID: +(\S+)$", added)[1]

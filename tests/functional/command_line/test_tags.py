@@ -132,8 +132,8 @@ class Tags(SfTest):
     def test_a_deletion_by_tag_asks_or_needs_yes(self) -> None:
         for name, tag in (("a", "x"), ("b", "x"), ("c", "y"), ("d", "z")):
             self.create(name, tag)
-        refusal = self.fails(USAGE, "instance", "delete", "--tag", "x")
-        self.assertIn("this would delete a, b; confirm with --yes", refusal)
+        refusal = self.fails(REFUSED, "instance", "delete", "--tag", "x")
+        self.assertIn("pass --yes to confirm: This deletes a, b, with all disks.", refusal)
         status, shown = self.typed("instance", "delete", "--tag", "x", keys="n\n")
         self.assertEqual((REFUSED, True), (status, "This deletes a, b, with all disks." in shown), shown)
         self.assertEqual({"a", "b", "c", "d"}, self.powered_on())

@@ -52,11 +52,16 @@ def words_in(help_text):
     return ",".join(flags).split(","), re.findall(r"(?m)^  ([a-z][-\w]*)", commands)
 
 
-def verbs_of(*words):
-    flags, commands = words_in(subprocess.check_output([SF, *words, "--help"], text=True))
-    yield " ".join(("sf", *words)), flags
-    for command in commands:
-        yield from verbs_of(*words, command)
+def reference_of_sf():
+    """Returns the section of each command. Unlike the help, the reference has all commands and flags."""
+    parts = re.split(r"(?m)^##+ `(.*)`.*", subprocess.check_output([SF, "--help-markdown"], text=True))
+    return dict(zip(parts[1::2], parts[2::2]))
+
+
+def verbs_of():
+    for name, section in reference_of_sf().items():
+        terms = re.findall(r"(?m)^\| `(-[^`]*)`", section)
+        yield name, ["-h", "--help", *re.findall(r"(?:^| )(-[-\w]+)", " ".join(terms))]
 
 
 def surface_of(node):

@@ -20,7 +20,7 @@ TEST_CASE("Completion: offers nouns, then verbs, then flags") {
   CHECK(After({"i"}) == Words{"image", "instance", "interface", "inventory"});
   CHECK(After({"comp"}) == Words{"completion"});
   CHECK(After({"--json", "network", "de"}) ==
-        Words{"delete", "delete-all", "delete-dns", "delete-metadata", "delete-routed"});
+        Words{"delete", "delete-dns", "delete-metadata", "delete-routed"});
   CHECK(After({"instance", "list", "--a"}) ==
         Words{"--all", "--apiurl", "--async", "--async-strategy"});
   CHECK(After({"unknown", ""}).empty());

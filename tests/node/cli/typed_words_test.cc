@@ -12,7 +12,6 @@ TEST_CASE("ToTableWords: replaces other names of verbs, and help") {
   CHECK(ToTableWords({"instance", "ls"}) == Words{"instance", "list"});
   CHECK(ToTableWords({"--namespace", "rm", "instance", "rm", "ls"}) ==
         Words{"--namespace", "rm", "instance", "delete", "ls"});
-  CHECK(ToTableWords({"instance", "start", "web1"}) == Words{"instance", "poweron", "web1"});
   CHECK(ToTableWords({"help"}) == Words{"--help"});
   CHECK(ToTableWords({"help", "instance", "rm"}) == Words{"instance", "delete", "--help"});
   CHECK(ToTableWords({"instance", "help"}) == Words{"instance", "--help"});
@@ -20,29 +19,12 @@ TEST_CASE("ToTableWords: replaces other names of verbs, and help") {
   CHECK(ToTableWords({}).empty());
 }
 
-TEST_CASE("ToTableWords: a command for a guest becomes one text with its own flags") {
-  const auto command = [](Words words) {
-    words.insert(words.begin(), {"instance", "execute", "web1"});
-    return ToTableWords(words);
-  };
-  const Words begin = {"instance", "execute", "web1"};
-  const auto with = [&](Words rest) {
-    rest.insert(rest.begin(), begin.begin(), begin.end());
-    return rest;
-  };
-  CHECK(command({"uname -a"}) == with({"--", "uname -a"}));
-  CHECK(command({"uname", "-a"}) == with({"--", "uname -a"}));
-  CHECK(command({"uname", "--json"}) == with({"--json", "--", "uname"}));
-  CHECK(command({"--", "uname", "--json"}) == with({"--", "uname --json"}));
-  CHECK(command({}) == begin);
-}
-
-TEST_CASE(
-    "SplitOffCommand: all words from the first one of the command of sf ssh are the guest's") {
+TEST_CASE("SplitOffCommand: all words from the first one of a command are the guest's") {
   const Words ours =
       GENERATE(Words{"instance", "ssh", "web1"}, Words{"instance", "ssh", "-l", "me", "web1"},
                Words{"ssh", "web1", "-i", "key", "--login", "me", "--json"},
-               Words{"ssh", "-l", "me", "box", "-t"});
+               Words{"ssh", "-l", "me", "box", "-t"}, Words{"instance", "execute", "box"},
+               Words{"instance", "execute", "--stdin", "box", "--timeout", "5s", "--json"});
   const Words command = GENERATE(Words{}, Words{"ls", "-l"}, Words{"lsblk", "--json"},
                                  Words{"kubectl", "--namespace", "ci", "--", ""});
   Words words = ours;
@@ -85,18 +67,6 @@ TEST_CASE("UsageOf: shows the parameters of a verb") {
   CHECK(UsageOf({"interface", "show"}) == "sf interface show interface");
   CHECK(UsageOf({"instance"}).empty());
   CHECK(UsageOf({"instance", "nothing"}).empty());
-}
-
-TEST_CASE("WarningAboutCommand: shows the quoting if sf takes a word out of a command") {
-  const auto warning = [](Words words) {
-    words.insert(words.begin(), {"instance", "execute", "box"});
-    return WarningAboutCommand(words);
-  };
-  CHECK_THAT(warning({"false", "--json"}), Catch::Contains("quote the command: 'false --json'"));
-  CHECK_THAT(warning({"echo", "one", "--", "two"}), Catch::Contains("'echo one -- two'"));
-  CHECK_THAT(warning({"id", "--key", "secret"}), !Catch::Contains("secret"));
-  CHECK(warning({"--json", "--", "false", "--json"}).empty());
-  CHECK(warning({"uname -a", "--json"}).empty());
 }
 
 TEST_CASE("CheckHelpTopic: refuses only what does not exist") {

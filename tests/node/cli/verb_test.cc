@@ -33,7 +33,7 @@ json Body(std::string_view noun, std::string_view verb, const Arguments& given) 
 std::string PathOf(std::string_view name, const Arguments& given) {
   Verb verb = Find("instance", name);
   if (verb.adapt != nullptr) REQUIRE(verb.adapt(verb, given));
-  const endpoints::Operation& endpoint = verb.calls.front().endpoint;
+  const endpoints::Operation& endpoint = verb.calls.front();
   return client::PathOf(endpoint, NamesFor(endpoint, verb, given));
 }
 
@@ -234,10 +234,8 @@ TEST_CASE("Verb: each one has help, an example, and the parameters in its path")
         CHECK(keys.insert(parameter.Key()).second);
       }
       if (verb.run != nullptr) continue;
-      for (const Call& call : verb.calls) {
-        CHECK(std::ssize(NamesFor(call.endpoint, verb, {})) ==
-              std::ranges::count(call.endpoint.path, '{'));
-      }
+      CHECK(std::ssize(NamesFor(verb.calls.front(), verb, {})) ==
+            std::ranges::count(verb.calls.front().path, '{'));
     }
   }
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/perform.h"
+#include "node/cli/runner.h"
 
 #include <algorithm>
 
 #include <future>
 #include "node/base/release.h"
+#include "node/cli/output/exit_status.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/types/endpoints/instances.h"
 #include "tests/catch.h"
@@ -161,38 +162,15 @@ TEST_CASE(
   CHECK_THAT(wrong.error().message, Contains("disks[0].size is not a whole number"));
 }
 
-TEST_CASE("Perform: an error after the first call prevents the second one") {
-  Session session;
-  session.server.Put("/first", {.body = R"("done")"});
-  session.server.Put("/second", {.body = R"(["shown"])"});
-  Verb verb = {.name = "v",
-               .calls = {{At("GET", "/first")}, {At("GET", "/second")}},
-               .help = "",
-               .example = "",
-               .view = Lines()};
-  verb.follow = [](ApiClient&, const Arguments&, const std::string& answer) -> Result<void> {
-    return Fail(Code::kConflict, "{} is refused", answer);
-  };
-  ApiClient client = session.Client();
-  const auto done =
-      Perform(client, verb, {}, json(), Style::kPretty, [](const std::string&) { FAIL("shown"); });
-  REQUIRE_FALSE(done);
-  CHECK(done.error().message == R"("done" is refused)");
-  CHECK(session.server.Requests("/second").empty());
-}
-
 /// Runs `instance create` with a server whose GET returns `shown`. Returns what was printed.
 Result<std::string> Create(Session& session, const json& shown, std::chrono::seconds patience) {
   session.server.Put("/instances", {.body = R"({"uuid":"u","name":"web1","state":"initial"})"});
   session.server.Put("/instances/u", {.body = shown.dump()});
-  const Verb verb = {.name = "create",
-                     .calls = {{endpoints::kCreateInstance, &AwaitCreation}},
-                     .help = "",
-                     .example = "",
-                     .view = Record({{"State", &InstanceView::state}})};
+  const Verb verb = Waiting<&AwaitCreation>(MakeVerb("create", endpoints::kCreateInstance, "", "",
+                                                     Record({{"State", &InstanceView::state}})));
   ApiClient client = session.Client(patience);
   std::string printed;
-  const auto done = Perform(client, verb, {}, json::object(), Style::kPretty,
+  const auto done = Execute(client, MakeCommand(verb, {}).value(), Style::kPretty,
                             [&](const std::string& text) { printed = text; });
   if (!done) {
     return Fail(done.error().code, "{}{}", printed, done.error().message);
@@ -200,7 +178,7 @@ Result<std::string> Create(Session& session, const json& shown, std::chrono::sec
   return printed;
 }
 
-TEST_CASE("Perform: waits until the object is created, and shows its last state") {
+TEST_CASE("Execute: waits until the object is created, and shows its last state") {
   Session session;
   const auto created = Create(session, {{"name", "web1"}, {"state", "created"}}, test::kDeadline);
   REQUIRE(created);
@@ -219,16 +197,32 @@ TEST_CASE("Perform: waits until the object is created, and shows its last state"
   CHECK(*Create(session, {{"state", "created"}}, 0s) == "State:  initial\n");
 }
 
-TEST_CASE("Perform: the error for a guest that does not shut down says what to do") {
+Command Stop(const std::vector<std::string>& names) {
+  return MakeCommand(*FindVerb(*FindNoun("instance"), "stop"), {{"instance", names}}).value();
+}
+
+TEST_CASE("Execute: asks all guests to shut down before it waits for any") {
+  Session session;
+  for (const std::string name : {"a", "b"}) {
+    session.server.Put("/instances/" + name + "/poweroffsoft", {.body = "null"});
+    session.server.Put("/instances/" + name, {.body = R"({"power_state":"off"})"});
+  }
+  ApiClient client = session.Client(test::kDeadline);
+  std::string printed;
+  const auto print = [&](const std::string& text) {
+    CHECK(session.server.Requests("/instances/b/poweroffsoft").size() == 1);
+    printed += text;
+  };
+  CHECK(Execute(client, Stop({"a", "b"}), Style::kPretty, print).value() == 0);
+  CHECK(printed == "a: done\nb: done\n");
+}
+
+TEST_CASE("Execute: the error for a guest that does not shut down says what to do") {
   Session session;
   session.server.Put("/instances/web1/poweroffsoft", {.body = "null"});
   session.server.Put("/instances/web1", {.body = R"({"name":"web1","power_state":"on"})"});
-  const Noun noun = InstanceNoun();
-  const auto stop = std::ranges::find(noun.verbs, "stop", &Verb::name);
-  REQUIRE(stop != noun.verbs.end());
   ApiClient client = session.Client(1s);
-  const auto done = Perform(client, *stop, {{"instance", {"web1"}}}, json::object(), Style::kPretty,
-                            [](const std::string&) {});
+  const auto done = Execute(client, Stop({"web1"}), Style::kPretty, [](const std::string&) {});
   REQUIRE_FALSE(done);
   CHECK(ExitCodeOf(done.error().code) == 6);
   CHECK_THAT(done.error().message, Contains("web1 is still on after 1 s"));
