@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "node/base/file.h"
+#include "node/base/text.h"
 
 namespace sf::compute {
 namespace {
@@ -29,9 +30,7 @@ Result<Number> LeadingNumber(std::string_view text) {
 
 /// The value of the line "`key`:  N kB", in bytes.
 Result<std::uint64_t> MeminfoBytes(std::string_view text, std::string_view key) {
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+  for (const std::string_view line : SplitAt(text, '\n')) {
     if (!line.starts_with(key) || line.substr(key.size(), 1) != ":") continue;
     return TRY(LeadingNumber<std::uint64_t>(line.substr(key.size() + 1))) * 1024;
   }

@@ -2,7 +2,6 @@
 #include "images/ssh_keys.h"
 
 #include <algorithm>
-#include <sstream>
 
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
@@ -68,8 +67,7 @@ std::string_view SshKeyData(std::string_view line) {
 std::vector<NamedSshKey> FindSshKeys(std::string_view text) {
   constexpr std::size_t kShownCharacters = 12;
   std::vector<NamedSshKey> keys;
-  std::istringstream lines{std::string(text)};
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(text, '\n')) {
     bool is_comment = false;
     for (std::string_view rest = line; !Trimmed(rest).empty();) {
       const std::string_view word = TakeWord(rest);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/docker_chain.h"
 
-#include <sstream>
 #include <vector>
 
 #include "net/nftables.h"
+#include "node/base/text.h"
 
 namespace sf::net {
 namespace {
@@ -13,8 +13,7 @@ namespace {
 std::vector<std::string> HandlesOf(const std::string& chain, const std::string& comment) {
   constexpr std::string_view kHandle = "# handle ";
   std::vector<std::string> handles;
-  std::istringstream lines(chain);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(chain, '\n')) {
     const auto handle = line.rfind(kHandle);
     if (line.find('"' + comment + '"') == std::string::npos || handle == std::string::npos)
       continue;
@@ -25,8 +24,7 @@ std::vector<std::string> HandlesOf(const std::string& chain, const std::string& 
 
 /// Returns whether only Docker's drop policy is left. firewalld flushes the rest when it starts.
 bool HasOnlyPolicy(const std::string& listing) {
-  std::istringstream lines(listing);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(listing, '\n')) {
     const bool is_rule = line.starts_with("\t\t") && line.find("# handle ") != std::string::npos;
     if (is_rule && line.find("comment \"shakenfist") == std::string::npos) return false;
   }

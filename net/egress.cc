@@ -13,7 +13,6 @@
 #include <cerrno>
 #include <cstring>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <vector>
 
@@ -22,6 +21,7 @@
 #include "net/nat_rules.h"
 #include "net/sysctl.h"
 #include "node/base/log.h"
+#include "node/base/text.h"
 
 namespace sf::net {
 namespace {
@@ -61,8 +61,7 @@ ether_arp Announcement(const Mac& mac, IpAddress address) {
 /// Commands that delete the tables which `rules` create.
 std::string DeletionOf(const std::string& rules) {
   std::set<std::string> deletions;
-  std::istringstream lines(rules);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(rules, '\n')) {
     if (line.starts_with("table ")) deletions.insert("delete " + line.substr(0, line.find('{')));
   }
   return fmt::format("{}\n", fmt::join(deletions, "\n"));

@@ -4,7 +4,6 @@
 #include <sodium.h>
 
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <sstream>
@@ -385,12 +384,11 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
 }
 
 Result<GuestNics::Chains> GuestNics::ReadChains(Nftables& nftables) const {
-  std::istringstream lines(TRY(nftables.Run("list chains netdev")));
   const std::string table = RulesTable(cluster_id_);
   Chains chains;
   bool ours = false;
   std::string chain;
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(TRY(nftables.Run("list chains netdev")), '\n')) {
     if (const auto family = After(line, "table")) ours = line.find(' ' + table + ' ') != line.npos;
     if (!ours) continue;
     chains.table = true;

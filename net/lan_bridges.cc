@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <sstream>
 
 #include "net/netlink.h"
 #include "net/nftables.h"
@@ -16,8 +15,7 @@ namespace {
 
 /// Such a rule usually lets bridged packets pass, but nft does not show its conditions.
 bool AcceptsByPhysdev(const std::string& rules) {
-  std::istringstream lines(Lowered(rules));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(Lowered(rules), '\n')) {
     if (line.find("physdev") != line.npos && line.find(" accept") != line.npos) return true;
   }
   return false;

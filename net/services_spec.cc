@@ -7,7 +7,6 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <sstream>
 
 #include <fmt/ranges.h>
 #include "node/base/fields.h"
@@ -39,12 +38,8 @@ bool IsMac(std::string_view text) {
 
 /// Whether `text` is a DNS name. It then has no comma, space or '#', which dnsmasq would interpret.
 bool IsDnsName(std::string_view text, bool one_label) {
-  const auto plain = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-           (c == '.' && !one_label);
-  };
   return !text.empty() && text.size() <= (one_label ? 63 : 253) && text.front() != '-' &&
-         text.front() != '.' && std::ranges::all_of(text, plain);
+         text.front() != '.' && HasOnlyAlphanumerics(text, one_label ? "-" : "-.");
 }
 
 /// It becomes the name of a file.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "node/base/number.h"
+#include "node/base/text.h"
 
 namespace sf::net {
 namespace {
@@ -50,8 +51,7 @@ std::vector<DhcpLease> StaleLeases::Find(std::string_view lease_file,
     return {};
   const auto changed = std::exchange(changed_, {});
   std::vector<DhcpLease> stale;
-  std::istringstream lines{std::string(lease_file)};
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(lease_file, '\n')) {
     const auto lease = ParseLease(line, netblock6);
     if (!lease || !owners_.contains(lease->address)) continue;
     const std::string& mac = owners_.at(lease->address).mac;

@@ -77,11 +77,7 @@ Actor ActorOf(const Caller& caller, const http::Request& request) {
 
 Result<std::vector<std::string>> SplitPath(std::string_view path) {
   std::vector<std::string> segments;
-  while (!path.empty()) {
-    const std::size_t end = std::min(path.find('/'), path.size());
-    if (end > 0) segments.push_back(TRY(Decode(path.substr(0, end))));
-    path.remove_prefix(std::min(end + 1, path.size()));
-  }
+  for (const std::string& part : SplitWords(path, "/")) segments.push_back(TRY(Decode(part)));
   return segments;
 }
 

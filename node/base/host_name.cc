@@ -14,15 +14,11 @@ constexpr std::size_t kMaxName = 253;
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
-bool IsLabelLetter(char c) {
-  return IsDigit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
-}
-
 }  // namespace
 
 bool IsHostLabel(std::string_view text) {
   return !text.empty() && text.size() <= kMaxLabel && text.front() != '-' && text.back() != '-' &&
-         std::ranges::all_of(text, IsLabelLetter);
+         HasOnlyAlphanumerics(text, "-");
 }
 
 bool IsHostName(std::string_view text) {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <sodium.h>
 
-#include <vector>
+#include <algorithm>
 
 #include "node/base/check.h"
 
@@ -23,6 +23,30 @@ std::string Lowered(std::string_view text) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   }
   return lowered;
+}
+
+std::vector<std::string> SplitAt(std::string_view text, char separator) {
+  std::vector<std::string> parts;
+  while (!text.empty()) {
+    parts.emplace_back(text.substr(0, text.find(separator)));
+    text.remove_prefix(std::min(parts.back().size() + 1, text.size()));
+  }
+  return parts;
+}
+
+std::vector<std::string> SplitWords(std::string_view text, std::string_view separators) {
+  std::vector<std::string> words;
+  for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;
+       at += words.back().size())
+    words.emplace_back(text.substr(at, text.find_first_of(separators, at) - at));
+  return words;
+}
+
+bool HasOnlyAlphanumerics(std::string_view text, std::string_view others) {
+  return std::ranges::all_of(text, [others](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
+           others.find(c) != std::string_view::npos;
+  });
 }
 
 std::string ToHex(std::span<const unsigned char> bytes) {
@@ -68,8 +92,7 @@ Result<std::string> DecodeBase64(std::string_view text) {
 std::string PercentEncoded(std::string_view text) {
   std::string encoded;
   for (const char c : text) {
-    const bool plain = (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-                       c == '-' || c == '.' || c == '_' || c == '~';
+    const bool plain = HasOnlyAlphanumerics({&c, 1}, "-._~");
     encoded += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return encoded;

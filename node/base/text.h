@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/base/result.h"
 
@@ -15,6 +16,16 @@ std::string_view Trimmed(std::string_view text);
 
 /// In lower case. ASCII only, independent of the locale.
 std::string Lowered(std::string_view text);
+
+/// The parts of `text` between separators. A final separator adds no empty part.
+std::vector<std::string> SplitAt(std::string_view text, char separator);
+
+/// The parts of `text` between any of the `separators`, without empty ones.
+std::vector<std::string> SplitWords(std::string_view text,
+                                    std::string_view separators = " \t\n\v\f\r");
+
+/// Whether `text` has only ASCII letters, digits and `others`. True if it is empty.
+bool HasOnlyAlphanumerics(std::string_view text, std::string_view others = "");
 
 std::string ToHex(std::span<const unsigned char> bytes);
 

@@ -5,7 +5,6 @@
 
 #include <cerrno>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
@@ -23,9 +22,7 @@ Result<std::filesystem::path> FindStorage(const Environment& environment,
     return Fail(Code::kUnauthorized, "only root may read {}: run the command with sudo",
                 config_file.string());
   }
-  std::istringstream lines(ToPlainText(TRY(ReadWhole(config_file))));
-  for (std::string text; std::getline(lines, text);) {
-    const std::string_view line = text;
+  for (const std::string_view line : SplitAt(ToPlainText(TRY(ReadWhole(config_file))), '\n')) {
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
     if (OptionNameOf(Trimmed(line.substr(0, equals))) != "STORAGE_PATH") continue;

@@ -258,8 +258,7 @@ std::vector<std::filesystem::path> SettingsFiles(const Environment& environment)
 
 std::vector<std::string> SplitUrls(const std::string& list) {
   std::vector<std::string> urls;
-  std::istringstream parts(list);
-  for (std::string url; std::getline(parts, url, ',');) {
+  for (const std::string& url : SplitAt(list, ',')) {
     if (!Trimmed(url).empty()) urls.push_back(WithScheme(WithoutSlash(std::string(Trimmed(url)))));
   }
   return urls;

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <sstream>
 #include <utility>
 
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/netblock.h"
 #include "node/base/test_point.h"
+#include "node/base/text.h"
 
 namespace sf {
 namespace {
@@ -68,8 +68,7 @@ void Log(const gossip::Event& event) {
 
 std::vector<gossip::Address> ParsePeers(std::string_view text) {
   std::vector<gossip::Address> peers;
-  std::istringstream lines{std::string(text)};
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(text, '\n')) {
     const std::size_t colon = line.find(':');
     const auto ip = IpAddress::Parse(std::string_view(line).substr(0, colon));
     if (colon == std::string::npos || !ip) continue;

@@ -11,6 +11,7 @@
 
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
+#include "node/base/text.h"
 #include "node/http/gzip.h"
 #include "node/http/message.h"
 #include "node/http/response_head.h"
@@ -23,11 +24,7 @@ constexpr std::size_t kRequestIdLimit = 64;
 
 /// An id is logged and returned to the sender, so only harmless characters are accepted.
 bool IsSaneId(std::string_view id) {
-  return !id.empty() && id.size() <= kRequestIdLimit &&
-         std::all_of(id.begin(), id.end(), [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-                  c == '-' || c == '_' || c == '.';
-         });
+  return !id.empty() && id.size() <= kRequestIdLimit && HasOnlyAlphanumerics(id, "-_.");
 }
 
 std::string NewId() {
@@ -38,11 +35,8 @@ std::string NewId() {
 /// The name and value of each parameter, decoded like forms: a plus means a space.
 std::map<std::string, std::string> ParseQuery(std::string_view text) {
   std::map<std::string, std::string> query;
-  while (!text.empty()) {
-    const std::string_view item = text.substr(0, text.find('&'));
-    text.remove_prefix(std::min(item.size() + 1, text.size()));
+  for (const std::string_view item : SplitWords(text, "&")) {
     const std::size_t equals = std::min(item.find('='), item.size());
-    if (item.empty()) continue;
     query.emplace(DecodeFormText(item.substr(0, equals)),
                   DecodeFormText(item.substr(std::min(equals + 1, item.size()))));
   }

@@ -12,12 +12,6 @@ namespace {
 
 bool IsControl(char c) { return (c >= 0 && c < 0x20) || c == 0x7f; }
 
-bool IsTokenChar(char c) {
-  constexpr std::string_view kPunctuation = "!#$%&'*+-.^_`|~";
-  return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-         kPunctuation.find(c) != std::string_view::npos;
-}
-
 /// Removes the first line from `text`, and returns it without CRLF.
 Result<std::string_view> TakeLine(std::string_view& text) {
   const std::size_t end = text.find("\r\n");
@@ -59,7 +53,7 @@ Result<std::pair<std::string, std::string>> ParseHeader(std::string_view line) {
   const std::size_t colon = line.find(':');
   const std::string_view name = line.substr(0, colon);
   if (colon == std::string_view::npos || name.empty() ||
-      !std::all_of(name.begin(), name.end(), IsTokenChar)) {
+      !HasOnlyAlphanumerics(name, "!#$%&'*+-.^_`|~")) {
     return Fail(Code::kInvalid, "a header line is not of the form 'Name: value'");
   }
   return std::pair(std::string(name), std::string(Trimmed(line.substr(colon + 1))));
@@ -72,12 +66,9 @@ Result<std::size_t> ParseLength(std::string_view digits) {
 }
 
 bool ListsToken(std::string_view list, std::string_view token) {
-  while (!list.empty()) {
-    const std::size_t comma = std::min(list.find(','), list.size());
-    if (EqualIgnoringCase(Trimmed(list.substr(0, comma)), token)) return true;
-    list.remove_prefix(std::min(comma + 1, list.size()));
-  }
-  return false;
+  return std::ranges::any_of(SplitAt(list, ','), [token](const std::string& entry) {
+    return EqualIgnoringCase(Trimmed(entry), token);
+  });
 }
 
 /// Stores in `head` what this header says about the body and the connection.

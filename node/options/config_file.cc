@@ -35,12 +35,7 @@ std::string OptionIn(std::string_view line) {
 }  // namespace
 
 std::string WithOptions(std::string_view text, const OptionTexts& options) {
-  std::vector<std::string> lines;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    lines.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  std::vector<std::string> lines = SplitAt(text, '\n');
   for (const auto& [name, value] : options) {
     const auto is_its = [&its = name](const std::string& line) { return OptionIn(line) == its; };
     const auto is_set = [&](const std::string& line) {

@@ -35,17 +35,7 @@ Result<void> SetLogFormat(Config& config, const std::string& text) {
 }
 
 /// Values separated by commas or blanks.
-std::vector<std::string> Split(const std::string& text) {
-  constexpr std::string_view kSeparators = ", \t";
-  std::vector<std::string> values;
-  std::size_t at = 0;
-  while ((at = text.find_first_not_of(kSeparators, at)) != std::string::npos) {
-    const std::size_t end = std::min(text.find_first_of(kSeparators, at), text.size());
-    values.push_back(text.substr(at, end - at));
-    at = end;
-  }
-  return values;
-}
+std::vector<std::string> Split(const std::string& text) { return SplitWords(text, ", \t"); }
 
 Setter Servers(Member<images::ServerList, images::FetchRules> member) {
   return [=](Config& config, const std::string& text) -> Result<void> {

@@ -6,12 +6,12 @@
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 
+#include <algorithm>
+
 namespace sf {
 std::string FlagOf(std::string_view name) {
-  std::string flag = "--";
-  for (const char c : name) {
-    flag += c == '_' ? '-' : c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
+  std::string flag = "--" + Lowered(name);
+  std::ranges::replace(flag, '_', '-');
   return flag;
 }
 

@@ -3,7 +3,7 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
+#include "node/base/text.h"
 
 namespace sf::options {
 
@@ -27,11 +27,7 @@ Setter Switch(Member<bool> member) {
 
 Result<void> IsName(const std::string& text) {
   constexpr std::size_t kNameLimit = 63;
-  const bool clean = std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '.' ||
-           c == '-';
-  });
-  if (clean && !text.empty() && text.size() <= kNameLimit) return {};
+  if (HasOnlyAlphanumerics(text, ".-") && !text.empty() && text.size() <= kNameLimit) return {};
   return Fail(Code::kInvalid,
               "'{}' is not a valid name: expected 1 to {} letters, digits, dots and hyphens", text,
               kNameLimit);

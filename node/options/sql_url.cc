@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/options/sql_url.h"
 
-#include <algorithm>
-
 #include "node/base/file.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
@@ -15,16 +13,6 @@ constexpr std::string_view kCredentials = "/run/credentials/";
 constexpr std::size_t kMaxHosts = 16;
 constexpr std::size_t kMaxDatabaseName = 64;
 constexpr std::size_t kMaxFile = 4096;
-
-bool IsLetterOrDigit(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
-}
-
-bool IsMadeOf(std::string_view text, std::string_view punctuation) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
-    return IsLetterOrDigit(c) || punctuation.find(c) != std::string_view::npos;
-  });
-}
 
 Result<int> ParseDigits(std::string_view digits, int base, int low, int high) {
   const auto value = ToNumber<int>(digits, base);
@@ -66,7 +54,7 @@ Result<SqlUrl::Host> ParseHost(std::string_view text) {
   std::string_view name = text.substr(0, colon);
   const bool closed = bracketed && name.size() > 2 && name.ends_with(']');
   if (closed) name = name.substr(1, name.size() - 2);
-  if (!IsMadeOf(name, closed ? ":." : ".-")) {
+  if (name.empty() || !HasOnlyAlphanumerics(name, closed ? ":." : ".-")) {
     return Fail(Code::kInvalid, "invalid host: expected a name or an address ([...] for IPv6)");
   }
   host.name = name;
@@ -121,7 +109,8 @@ Result<SqlUrl> ParseSqlUrl(std::string_view text) {
     url.password = TRY(PercentDecoded(login.substr(colon + 1)));
   }
   url.database = TRY(PercentDecoded(text.substr(slash + 1)));
-  if (!IsMadeOf(url.database, "_$-") || url.database.size() > kMaxDatabaseName) {
+  if (url.database.empty() || !HasOnlyAlphanumerics(url.database, "_$-") ||
+      url.database.size() > kMaxDatabaseName) {
     return Fail(Code::kInvalid,
                 "invalid database name: expected 1 to {} letters, digits, _, $ or -",
                 kMaxDatabaseName);

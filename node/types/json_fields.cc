@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/types/json_fields.h"
 
-#include <algorithm>
 #include <cmath>
 
 #include <fmt/ranges.h>
 #include "node/base/host_name.h"
 #include "node/base/line_end.h"
 #include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/types/error.h"
 
@@ -85,13 +85,8 @@ const json* FindField(const json& object, const char* key, const FieldRules& rul
 
 bool IsName(std::string_view text) {
   constexpr std::size_t kMaxName = 63;
-  const auto letter_or_digit = [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
-  };
-  return !text.empty() && text.size() <= kMaxName && letter_or_digit(text.front()) &&
-         std::all_of(text.begin(), text.end(), [&](char c) {
-           return letter_or_digit(c) || c == '.' || c == '-' || c == '_';
-         });
+  return !text.empty() && text.size() <= kMaxName && HasOnlyAlphanumerics(text.substr(0, 1)) &&
+         HasOnlyAlphanumerics(text, ".-_");
 }
 
 }  // namespace sf

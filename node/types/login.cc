@@ -22,18 +22,11 @@ entry=$(grep -m 1 "^${SF_LOGIN_USER-}:" /etc/passwd ||
   grep -m 1 '^[^:]*:[^:]*:1000:' /etc/passwd || grep -m 1 '^[^:]*:[^:]*:0:' /etc/passwd)
 )sh";
 
-bool HasOnlyLettersAnd(std::string_view others, std::string_view text) {
-  return std::ranges::all_of(text, [others](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-           others.find(c) != std::string_view::npos;
-  });
-}
-
 }  // namespace
 
 bool IsLoginUser(std::string_view text) {
   return !text.empty() && text.size() <= kLongestUser && !text.starts_with('-') &&
-         HasOnlyLettersAnd("._-", text);
+         HasOnlyAlphanumerics(text, "._-");
 }
 
 std::vector<std::string> FindHostKeys(std::string_view text) {
@@ -45,7 +38,7 @@ std::vector<std::string> FindHostKeys(std::string_view text) {
     const auto* const type = std::ranges::find_if(
         kKeyTypes, [&before](std::string_view known) { return before.ends_with(known); });
     if (type != kKeyTypes.end() && word.size() >= kShortestKey && word.size() <= kLongestKey &&
-        HasOnlyLettersAnd("+/=", word)) {
+        HasOnlyAlphanumerics(word, "+/=")) {
       keys.push_back(fmt::format("{} {}", *type, word));
     }
   }

@@ -2,8 +2,6 @@
 #include "node/types/open_ports.h"
 
 #include <algorithm>
-#include <iterator>
-#include <sstream>
 
 #include "node/base/text.h"
 #include "node/types/error.h"
@@ -21,8 +19,7 @@ std::vector<std::string> PortWordsOf(const json& entries) {
     std::string text = entry.is_string() ? entry.get<std::string>() : entry.dump();
     if (number) text = std::to_string(*number);
     std::ranges::replace(text, ',', ' ');
-    std::istringstream stream(Lowered(text));
-    words.insert(words.end(), std::istream_iterator<std::string>(stream), {});
+    for (const std::string& word : SplitWords(Lowered(text))) words.push_back(word);
   }
   return words;
 }

@@ -2,9 +2,7 @@
 #include "node/types/reach.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
-#include <sstream>
 
 #include "node/base/host_name.h"
 #include "node/base/ipv6.h"
@@ -87,16 +85,14 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
 
 nlohmann::json ReachOfWords(std::string text) {
   std::ranges::replace(text, ',', ' ');
-  std::istringstream stream(Lowered(text));
-  std::vector<std::string> words(std::istream_iterator<std::string>(stream), {});
+  std::vector<std::string> words = SplitWords(Lowered(text));
   if (words == std::vector<std::string>{"all"}) return nullptr;
   std::erase(words, "none");
   return words;
 }
 
 Reach DefaultReach(const std::string& setting) {
-  std::istringstream stream(setting);
-  const Reach reach(std::istream_iterator<std::string>(stream), {});
+  const Reach reach = SplitWords(setting);
   return reach.empty() ? Reach{kInternet} : reach;
 }
 

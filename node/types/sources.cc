@@ -4,8 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iterator>
-#include <sstream>
 
 #include "node/base/ipv6.h"
 #include "node/base/netblock.h"
@@ -24,8 +22,7 @@ std::vector<std::string> WordsOf(const json& texts) {
   std::vector<std::string> words;
   for (std::string text : texts) {
     std::ranges::replace(text, ',', ' ');
-    std::istringstream stream(Lowered(text));
-    words.insert(words.end(), std::istream_iterator<std::string>(stream), {});
+    for (const std::string& word : SplitWords(Lowered(text))) words.push_back(word);
   }
   return words;
 }

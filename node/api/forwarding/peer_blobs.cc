@@ -3,9 +3,9 @@
 
 #include <chrono>
 #include <optional>
-#include <sstream>
 #include <string>
 
+#include "node/base/text.h"
 #include "node/http/status.h"
 #include "node/model/namespace.h"
 #include "node/protocols/http_client.h"
@@ -49,8 +49,8 @@ Result<void> PeerBlobs::Read(const NodeId& node, const BlobId& blob, std::uint64
     const std::string length = head.Header("content-length");
     if (head.status == http::ToStatus(Code::kNotReady)) {
       refusal = Error{Code::kNotReady, fmt::format("node {} is serving other nodes first", node)};
-      std::istringstream names(head.Header("x-receivers"));
-      for (std::string name; std::getline(names, name, ',');) receivers.emplace_back(name);
+      for (const std::string& name : SplitAt(head.Header("x-receivers"), ','))
+        receivers.emplace_back(name);
     } else if (head.status != kOkStatus) {
       refusal =
           Error{Code::kUnavailable, fmt::format("node {} returned HTTP {}", node, head.status)};

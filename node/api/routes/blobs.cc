@@ -20,6 +20,7 @@
 #include "node/api/resources.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/control/images/artifacts.h"
 #include "node/http/range.h"
@@ -103,10 +104,7 @@ Result<std::optional<std::string>> ShowChecksum(Context& api, const Call& call) 
 }
 
 Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
-  std::string digest = call.names.at(0);
-  std::ranges::transform(digest, digest.begin(), [](char c) {
-    return c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  const std::string digest = Lowered(call.names.at(0));
   if (digest.size() != kSha512Digits ||
       digest.find_first_not_of("0123456789abcdef") != std::string::npos) {
     return Fail(Code::kInvalid, "invalid SHA-512: expected {} hexadecimal digits", kSha512Digits);

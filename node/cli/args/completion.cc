@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "node/base/text.h"
 #include "node/cli/args/global_flags.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/args/verb.h"
@@ -15,10 +16,7 @@ namespace {
 using NamesAt = std::function<std::vector<std::string>(std::string_view noun)>;
 
 bool IsPlain(const std::string& name) {
-  return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-           std::string_view("-_.:@").find(c) != std::string_view::npos;
-  });
+  return !name.empty() && HasOnlyAlphanumerics(name, "-_.:@");
 }
 
 /// The command line before the word to complete.

@@ -6,7 +6,6 @@
 #include <cctype>
 #include <ctime>
 #include <map>
-#include <sstream>
 
 #include "node/base/reference.h"
 #include "node/base/text.h"
@@ -115,8 +114,7 @@ Cells InstanceDetails(const InstanceView& instance) {
                  {"Boot", BootInWords(instance)},
                  {"Agent", instance.agent_state == kAgentNoContact ? "" : instance.agent_state},
                  {"Login user", login.user}};
-  std::istringstream keys(instance.ssh_key.value_or(""));
-  for (std::string key; std::getline(keys, key);)
+  for (const std::string& key : SplitAt(instance.ssh_key.value_or(""), '\n'))
     cells.emplace_back("SSH key", std::string(Trimmed(key)));
   cells.emplace_back("User data",
                      user_data == 0 ? "" : BytesInWords(static_cast<double>(user_data)));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/run/fresh_machine.h"
 
-#include <sstream>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -44,8 +43,8 @@ Result<InstanceView> CreateDespiteOutage(ApiClient& client, const json& request)
 
 void ShowConsole(ApiClient& client, const Guest& guest) {
   constexpr int kShownBytes = 1500;
-  std::istringstream lines(WithoutTerminalQueries(ConsoleEnd(client, guest, kShownBytes)));
-  for (std::string line; std::getline(lines, line);)
+  for (const std::string& line :
+       SplitAt(WithoutTerminalQueries(ConsoleEnd(client, guest, kShownBytes)), '\n'))
     fmt::print(stderr, "console: {}\n", Printable(line));
 }
 

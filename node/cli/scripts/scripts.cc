@@ -2,7 +2,6 @@
 #include "node/cli/scripts/scripts.h"
 
 #include <algorithm>
-#include <sstream>
 
 #include "node/base/check.h"
 #include "node/base/text.h"
@@ -19,9 +18,8 @@ std::string_view ScriptFile(std::string_view name) {
 
 std::string ScriptText(std::string_view name) {
   constexpr std::string_view kInclude = ". ./";
-  std::istringstream lines{std::string(ScriptFile(name))};
   std::string text;
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(ScriptFile(name), '\n')) {
     const std::string_view code = Trimmed(line);
     if (code.starts_with(kInclude)) {
       text += ScriptText(code.substr(kInclude.size()));

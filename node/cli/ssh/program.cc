@@ -12,10 +12,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <sstream>
 
 #include "node/base/descriptor_flags.h"
 #include "node/base/file.h"
+#include "node/base/text.h"
 #include "node/cli/args/secret_file.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
@@ -32,8 +32,7 @@ const char* own_name = "sf";
 std::filesystem::path FindProgram(const std::string& name) {
   if (name.find('/') != std::string::npos) return name;
   const char* const path = std::getenv("PATH");
-  std::istringstream folders(path == nullptr ? "" : path);
-  for (std::string folder; std::getline(folders, folder, ':');) {
+  for (const std::string& folder : SplitAt(path == nullptr ? "" : path, ':')) {
     std::filesystem::path file = std::filesystem::path(folder) / name;
     std::error_code missing;
     if (std::filesystem::is_regular_file(file, missing) && ::access(file.c_str(), X_OK) == 0)

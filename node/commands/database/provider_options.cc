@@ -2,7 +2,6 @@
 #include "node/commands/database/provider_options.h"
 
 #include <algorithm>
-#include <sstream>
 
 #include "node/base/text.h"
 #include "node/daemon/replica_service.h"
@@ -11,8 +10,7 @@ namespace sf {
 
 std::string MergeProviderOptions(const std::string& printed) {
   std::string effective;
-  std::istringstream lines(printed);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : SplitAt(printed, '\n')) {
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) continue;
     std::string name = Lowered(line.substr(0, equals));

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cctype>
 #include <set>
-#include <sstream>
 #include <string_view>
 #include <vector>
 
@@ -98,9 +97,8 @@ class KeySet {
 
   /// Older releases accepted any text, so all other lines stay as they are.
   std::string RemoveFrom(const std::string& text) const {
-    std::istringstream lines(ToPlainText(text));
     std::string rest;
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line : SplitAt(ToPlainText(text), '\n')) {
       if (!IsIn(line)) rest += line + '\n';
     }
     // Comments alone are no valid ssh_key, and a rebuild would refuse them.

@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <sstream>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -20,6 +19,7 @@
 #include "net/wireguard.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/text.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
 
@@ -492,10 +492,7 @@ Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,
     return Fail(Code::kNotReady, "the services of network {} are currently unavailable: {}",
                 network, said.error().message);
   }
-  std::vector<std::string> lines;
-  std::istringstream text(*said);
-  for (std::string line; std::getline(text, line);) lines.push_back(line);
-  return lines;
+  return SplitAt(*said, '\n');
 }
 
 net::ContainerSpec NetworkServices::ContainerOfOurs() const {

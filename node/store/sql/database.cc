@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "node/base/log.h"
 #include "node/base/published.h"
 #include "node/base/test_point.h"
+#include "node/base/text.h"
 #include "node/store/sql/connection.h"
 #include "node/store/sql/server_gate.h"
 
@@ -45,10 +45,8 @@ T ParseNumber(const std::string& text) {
 
 std::vector<std::string> PasswordsOf(const DatabaseOptions& options) {
   std::vector<std::string> passwords;
-  if (!options.password_file.empty()) {
-    std::istringstream lines(ReadWhole(options.password_file).value_or(""));
-    for (std::string line; std::getline(lines, line);) passwords.push_back(line);
-  }
+  if (!options.password_file.empty())
+    passwords = SplitAt(ReadWhole(options.password_file).value_or(""), '\n');
   passwords.push_back(options.password);
   return passwords;
 }

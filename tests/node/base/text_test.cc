@@ -34,4 +34,25 @@ TEST_CASE("Base64: one or more lines are decoded, and other text is refused") {
   CHECK(!DecodeBase64("aGVsbG8gd29ybGQ=trailing"));
 }
 
+TEST_CASE("SplitWords: drops empty parts") {
+  using Words = std::vector<std::string>;
+  CHECK(sf::SplitWords(" a\t\nbc ") == Words{"a", "bc"});
+  CHECK(sf::SplitWords("//a b/c", "/") == Words{"a b", "c"});
+  CHECK(sf::SplitWords(" ").empty());
+}
+
+TEST_CASE("SplitAt: keeps empty parts, except after a final separator") {
+  using Parts = std::vector<std::string>;
+  CHECK(sf::SplitAt("", ',').empty());
+  CHECK(sf::SplitAt(",a,,b", ',') == Parts{"", "a", "", "b"});
+  CHECK(sf::SplitAt("a\n\n", '\n') == Parts{"a", ""});
+}
+
+TEST_CASE("HasOnlyAlphanumerics: accepts only ASCII and the listed characters") {
+  CHECK(sf::HasOnlyAlphanumerics("azAZ09-.", ".-"));
+  CHECK_FALSE(sf::HasOnlyAlphanumerics("a-b"));
+  CHECK_FALSE(sf::HasOnlyAlphanumerics("m\xc3\xbcller"));
+  CHECK_FALSE(sf::HasOnlyAlphanumerics({"a\0", 2}, "-"));
+}
+
 }  // namespace sf
