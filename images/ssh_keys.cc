@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "images/user_data.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 
@@ -86,16 +87,14 @@ std::vector<NamedSshKey> FindSshKeys(std::string_view text) {
 }
 
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
-  const std::string file = ToPlainText(std::string(text));
+  const std::string file = WithUnixLineEnds(DecodeStoredText(text));
   for (const auto& [mark, what] : kOthers) {
     if (file.find(mark) != file.npos) return Fail(Code::kInvalid, "ssh_key is {}", what);
   }
   std::vector<std::string> keys;
   int number = 0;
-  for (std::string_view rest = file; !rest.empty();) {
-    const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
-    const std::string_view line = Trimmed(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + (rest.substr(end).starts_with("\r\n") ? 2 : 1), rest.size()));
+  for (const std::string& whole : SplitAt(file, '\n')) {
+    const std::string_view line = Trimmed(whole);
     ++number;
     if (line.empty() || line.starts_with('#')) continue;
     if (SshKeyData(line).empty()) {

@@ -124,7 +124,7 @@ Result<mustache::data> ToData(const nlohmann::json& value, const std::string& pa
 Result<std::string> ReadOperatorsText(const std::filesystem::path& path) {
   auto text = ReadWhole(path, kMaxTextSize);
   if (!text) text.error() = {Code::kInvalid, fmt::format("template: {}", text.error().message)};
-  return ToPlainText(TRY(std::move(text)));
+  return WithUnixLineEnds(TRY(ToUtf8(TRY(std::move(text)), path.native())));
 }
 
 }  // namespace

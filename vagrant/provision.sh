@@ -60,7 +60,7 @@ packages() {
       # To build only sf.
       client) tr -s ' \n' '\n' <<'LIST'
         g++ cmake make ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
-        libacl1-dev libarchive-dev libmd-dev libsodium-dev libyaml-dev nlohmann-json3-dev
+        libacl1-dev libarchive-dev libmd-dev libsodium-dev libutf8proc-dev libyaml-dev nlohmann-json3-dev
 LIST
       ;;
       build)

@@ -39,21 +39,16 @@ bool IsTooDeep(std::string_view text) {
 
 }  // namespace
 
-Result<json> ParseBody(std::string_view text) {
+Result<json> ParseBody(std::string_view bytes) {
+  const std::string text = TRY(ToUtf8(bytes, "the request body"));
   if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return json::object();
   if (IsTooDeep(text)) {
     return Fail(Code::kInvalid, "the request body is nested more than {} levels deep", kMaxDepth);
   }
   json body = json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (body.is_discarded()) {
-    // Files from a Windows shell are often UTF-16.
-    const std::string utf8 = ToUtf8(std::string(text));
-    if (utf8 != text && !IsTooDeep(utf8)) {
-      body = json::parse(utf8, nullptr, /*allow_exceptions=*/false);
-    }
-    if (body.is_discarded())
-      return Fail(Code::kInvalid, "the request body is not valid UTF-8 JSON: {}",
-                  FindJsonError(IsTooDeep(utf8) ? text : utf8));
+    return Fail(Code::kInvalid, "the request body is not valid UTF-8 JSON: {}",
+                FindJsonError(text));
   }
   if (body.is_null()) return json::object();
   if (!body.is_object()) return Fail(Code::kInvalid, "the request body is not a JSON object");

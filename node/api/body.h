@@ -16,7 +16,7 @@ namespace sf::api {
 /// Parses the body of a request: a JSON object, or nothing, which counts as {}. kInvalid for
 /// anything else, for invalid text, and for more than 32 levels of nesting, because printing those
 /// could exhaust the stack.
-Result<nlohmann::json> ParseBody(std::string_view text);
+Result<nlohmann::json> ParseBody(std::string_view bytes);
 
 /// The fields of a GET, which may also be in its query, because browsers cannot send a body with
 /// it. The body wins. Invalid UTF-8 in the query is replaced.

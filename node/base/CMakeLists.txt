@@ -22,7 +22,7 @@ sf_library(sf_common
 set_source_files_properties(release.cc PROPERTIES COMPILE_DEFINITIONS SF_RELEASE="${SF_RELEASE}")
 target_link_libraries(sf_common
   PUBLIC sf_options Threads::Threads sf_fmt nlohmann_json::nlohmann_json
-  PRIVATE sf_sodium)
+  PRIVATE sf_sodium sf_utf8proc Iconv::Iconv)
 if(SF_CLIENT_ONLY)
   return()
 endif()

@@ -11,6 +11,8 @@
 #include <system_error>
 #include <utility>
 
+#include "node/base/text_encoding.h"
+
 namespace sf {
 namespace {
 
@@ -240,6 +242,10 @@ Result<void> RemoveAll(const std::filesystem::path& path) {
   std::filesystem::remove_all(path, error);
   if (!error) return {};
   return Fail(Code::kInternal, "cannot remove {}: {}", path.string(), error.message());
+}
+
+Result<std::string> ReadTextFile(const std::filesystem::path& path) {
+  return WithUnixLineEnds(TRY(ToUtf8(TRY(ReadWhole(path)), path.native())));
 }
 
 }  // namespace sf

@@ -99,4 +99,8 @@ Result<void> MakeFolder(const std::filesystem::path& folder, Readable readable);
 /// Removes a file, or a folder with its content. It need not exist.
 Result<void> RemoveAll(const std::filesystem::path& path);
 
+/// Reads a text that a person may have saved with any editor or shell: see ToUtf8(). Each line ends
+/// with "\n" alone.
+Result<std::string> ReadTextFile(const std::filesystem::path& path);
+
 }  // namespace sf

@@ -1,93 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/text_encoding.h"
 
-#include <algorithm>
-#include <cstddef>
+#include <iconv.h>
+#include <utf8proc.h>
+
+#include <cstdint>
+
+#include "node/base/check.h"
 
 namespace sf {
 namespace {
 
-constexpr std::string_view kMark = "\xef\xbb\xbf";
-constexpr char32_t kReplacement = 0xfffd;
-
-void Append(std::string& text, char32_t c) {
-  const auto put = [&text](char32_t byte) { text += static_cast<char>(byte); };
-  if (c < 0x80) return put(c);
-  if (c < 0x800) {
-    put(0xc0 | c >> 6);
-  } else if (c < 0x10000) {
-    put(0xe0 | c >> 12);
-    put(0x80 | (c >> 6 & 0x3f));
-  } else {
-    put(0xf0 | c >> 18);
-    put(0x80 | (c >> 12 & 0x3f));
-    put(0x80 | (c >> 6 & 0x3f));
-  }
-  put(0x80 | (c & 0x3f));
-}
-
-/// `first` is the position of the higher byte in each unit: 0 or 1. A single last byte is dropped.
-std::string FromUtf16(std::string_view bytes, std::size_t first) {
-  const auto unit = [&](std::size_t at) {
-    return static_cast<char32_t>(static_cast<unsigned char>(bytes[at + first]) << 8 |
-                                 static_cast<unsigned char>(bytes[at + 1 - first]));
-  };
-  std::string text;
-  for (std::size_t at = 0; at + 1 < bytes.size(); at += 2) {
-    char32_t c = unit(at);
-    const bool high = c >= 0xd800 && c < 0xdc00;
-    if (high && at + 3 < bytes.size() && unit(at + 2) >= 0xdc00 && unit(at + 2) < 0xe000) {
-      at += 2;
-      c = 0x10000 + ((c - 0xd800) << 10) + (unit(at) - 0xdc00);
-    } else if (c >= 0xd800 && c < 0xe000) {
-      c = kReplacement;
-    }
-    Append(text, c);
-  }
-  return text;
-}
-
-/// Whether it begins with ASCII letters in this encoding. Other texts contain no zeros.
-bool LooksLikeUtf16(std::string_view bytes, std::size_t first) {
-  constexpr std::size_t kLetters = 16;
-  if (bytes.size() % 2 != 0) return false;
-  for (std::size_t at = 0; at < std::min(bytes.size(), 2 * kLetters); at += 2) {
-    const char c = bytes[at + 1 - first];
-    const bool is_text = (c >= ' ' && c <= '~') || c == '\t' || c == '\r' || c == '\n';
-    if (bytes[at + first] != 0 || !is_text) return false;
-  }
-  return true;
+/// An invalid byte counts as U+FFFD, as terminals show it.
+Utf8Character FirstOrReplacement(std::string_view text) {
+  return FirstCharacter(text).value_or(Utf8Character{U'\uFFFD', 1});
 }
 
 }  // namespace
 
-std::string ToUtf8(std::string bytes) {
-  if (bytes.starts_with(kMark)) return bytes.substr(kMark.size());
-  if (bytes.size() < 2) return bytes;
-  const std::string_view all = bytes;
-  if (all.starts_with("\xff\xfe")) return FromUtf16(all.substr(2), 1);
-  if (all.starts_with("\xfe\xff")) return FromUtf16(all.substr(2), 0);
-  if (LooksLikeUtf16(all, 1)) return FromUtf16(all, 1);
-  if (LooksLikeUtf16(all, 0)) return FromUtf16(all, 0);
-  return bytes;
+Result<std::string> ToUtf8(std::string_view bytes, std::string_view name) {
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
+    auto converted = FromUtf16(bytes.substr(2), bytes[0] == '\xff' ? "UTF-16LE" : "UTF-16BE");
+    if (!converted.is_lossy) return std::move(converted.text);
+    return Fail(Code::kInvalid, "{} is not valid UTF-16; save it as UTF-8", name);
+  }
+  if (bytes.substr(0, 2).find('\0') != std::string_view::npos) {
+    return Fail(Code::kInvalid,
+                "{} is binary, or UTF-16 without a byte-order mark; save it as UTF-8", name);
+  }
+  return std::string(bytes.substr(bytes.starts_with("\xef\xbb\xbf") ? 3 : 0));
+}
+
+std::string WithUnixLineEnds(std::string_view text) {
+  std::string converted;
+  for (char last = 0; const char c : text) {
+    if (c != '\n' || last != '\r') converted += c == '\r' ? '\n' : c;
+    last = c;
+  }
+  return converted;
+}
+
+ConvertedText FromUtf16(std::string_view bytes, const char* encoding) {
+  iconv_t converter = ::iconv_open("UTF-8", encoding);
+  if (reinterpret_cast<std::intptr_t>(converter) == -1) return {.text = "", .is_lossy = true};
+  ConvertedText result{std::string(bytes.size() / 2 * 3, '\0'), bytes.size() % 2 != 0};
+  char* in = const_cast<char*>(bytes.data());  // iconv() only reads it.
+  char* out = result.text.data();
+  std::size_t in_left = bytes.size() / 2 * 2, out_left = result.text.size();
+  while (::iconv(converter, &in, &in_left, &out, &out_left) == SIZE_MAX) {
+    SF_CHECK(in_left >= 2 && out_left >= 3);
+    out += std::string_view("\uFFFD").copy(out, 3);
+    out_left -= 3;
+    in += 2;
+    in_left -= 2;
+    result.is_lossy = true;
+  }
+  ::iconv_close(converter);
+  result.text.resize(result.text.size() - out_left);
+  return result;
 }
 
 std::optional<Utf8Character> FirstCharacter(std::string_view text) {
-  if (text.empty()) return std::nullopt;
-  const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(text[at]); };
-  const unsigned first = byte(0);
-  if (first < 0x80) return Utf8Character{first, 1};
-  const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  if (first < 0xc2 || first > 0xf4 || size > text.size()) return std::nullopt;
-  char32_t code = first & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    // The second byte's range depends on the first: no surrogates, no overlong forms.
-    const unsigned least = i == 1 && first == 0xe0 ? 0xa0 : i == 1 && first == 0xf0 ? 0x90 : 0x80;
-    const unsigned most = i == 1 && first == 0xed ? 0x9f : i == 1 && first == 0xf4 ? 0x8f : 0xbf;
-    if (byte(i) < least || byte(i) > most) return std::nullopt;
-    code = code << 6 | (byte(i) & 0x3fU);
-  }
-  return Utf8Character{code, size};
+  utf8proc_int32_t code = 0;
+  const auto size = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                                     std::ssize(text), &code);
+  if (size <= 0) return std::nullopt;
+  return Utf8Character{static_cast<char32_t>(code), static_cast<std::size_t>(size)};
 }
 
 std::optional<std::size_t> FindBadUtf8(std::string_view text) {
@@ -99,13 +77,26 @@ std::optional<std::size_t> FindBadUtf8(std::string_view text) {
   return std::nullopt;
 }
 
-std::string ToPlainText(std::string bytes) {
-  std::string text;
-  for (char last = 0; const char c : ToUtf8(std::move(bytes))) {
-    if (c != '\n' || last != '\r') text += c == '\r' ? '\n' : c;
-    last = c;
+std::size_t DisplayWidth(std::string_view text) {
+  std::size_t width = 0;
+  while (!text.empty()) {
+    const auto [code, size] = FirstOrReplacement(text);
+    width += static_cast<std::size_t>(utf8proc_charwidth(static_cast<utf8proc_int32_t>(code)));
+    text.remove_prefix(size);
   }
-  return text;
+  return width;
+}
+
+std::string WithoutInvisibles(std::string_view text) {
+  std::string visible;
+  while (!text.empty()) {
+    const auto [code, size] = FirstOrReplacement(text);
+    const auto category = utf8proc_category(static_cast<utf8proc_int32_t>(code));
+    if (category != UTF8PROC_CATEGORY_CF)
+      visible += category == UTF8PROC_CATEGORY_ZS ? " " : text.substr(0, size);
+    text.remove_prefix(size);
+  }
+  return visible;
 }
 
 }  // namespace sf

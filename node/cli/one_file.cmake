@@ -26,6 +26,7 @@ endfunction()
 
 sf_linked_in(sf_md $<TARGET_NAME_IF_EXISTS:PkgConfig::MD> md)
 sf_linked_in(sf_sodium PkgConfig::SODIUM sodium)
+sf_linked_in(sf_utf8proc PkgConfig::UTF8PROC utf8proc)
 sf_linked_in(sf_yaml PkgConfig::YAML yaml)
 # sf only reads tar and writes files, and that part of libarchive needs none of the compressors.
 sf_linked_in(sf_archive PkgConfig::ARCHIVE archive acl)

@@ -8,7 +8,6 @@
 
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
 #include "node/protocols/local_api.h"
 
 namespace sf::client {
@@ -22,7 +21,7 @@ Result<std::filesystem::path> FindStorage(const Environment& environment,
     return Fail(Code::kUnauthorized, "only root may read {}: run the command with sudo",
                 config_file.string());
   }
-  for (const std::string_view line : SplitAt(ToPlainText(TRY(ReadWhole(config_file))), '\n')) {
+  for (const std::string_view line : SplitAt(TRY(ReadTextFile(config_file)), '\n')) {
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
     if (OptionNameOf(Trimmed(line.substr(0, equals))) != "STORAGE_PATH") continue;

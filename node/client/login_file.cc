@@ -14,7 +14,6 @@
 #include "node/base/file.h"
 #include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
-#include "node/base/text_encoding.h"
 
 namespace sf::client {
 namespace {
@@ -35,14 +34,13 @@ fs::path FollowLinks(fs::path path) {
 
 /// Returns the object in the file, or an empty one if there is no file.
 Result<json> ReadObject(const fs::path& path) {
-  auto text = ReadWhole(path);
+  const auto text = ReadTextFile(path);
   if (!text && text.error().code == Code::kNotFound) return json::object();
   if (!text) return tl::unexpected(text.error());
-  const std::string utf8 = ToUtf8(*std::move(text));
-  json object = json::parse(utf8, nullptr, false);
+  json object = json::parse(*text, nullptr, false);
   if (object.is_object()) return object;
   if (object.is_discarded())
-    return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(), FindJsonError(utf8));
+    return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(), FindJsonError(*text));
   return Fail(Code::kInvalid, "{} is not a JSON object: move it aside and log in again",
               path.string());
 }

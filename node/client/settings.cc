@@ -62,12 +62,12 @@ struct SettingsFile {
 Result<std::optional<SettingsFile>> ReadSettingsFile(const std::filesystem::path& path) {
   std::ifstream stream(path);
   if (!stream) return std::nullopt;
-  std::ostringstream text;
-  text << stream.rdbuf();
-  const json object = json::parse(ToUtf8(text.str()), nullptr, false);
+  std::ostringstream bytes;
+  bytes << stream.rdbuf();
+  const std::string text = TRY(ToUtf8(bytes.str(), path.native()));
+  const json object = json::parse(text, nullptr, false);
   if (object.is_discarded())
-    return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(),
-                FindJsonError(ToUtf8(text.str())));
+    return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(), FindJsonError(text));
   if (!object.is_object()) return Fail(Code::kInvalid, "{}: not a JSON object", path.string());
   SettingsFile file;
   std::string* const values[] = {&file.url, &file.name_space, &file.key, &file.cacert};

@@ -32,7 +32,7 @@ Result<std::string> ReadSecretLine(const std::string& what) {
   } else if (const char* const typed = ::getpass(fmt::format("Enter {}: ", what).c_str())) {
     line = typed;
   }
-  line = ToUtf8(line);
+  line = TRY(ToUtf8(line, what));
   if (line.ends_with('\r')) line.pop_back();
   if (line.empty()) return Fail(Code::kInvalid, "expected {} on standard input", what);
   return line;

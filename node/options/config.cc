@@ -6,13 +6,11 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
-#include <sstream>
 #include <string>
 #include <utility>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
 #include "node/options/command_line.h"
 #include "node/options/config_options.h"
 #include "node/options/option_names.h"
@@ -51,17 +49,14 @@ Result<void> ReadLine(std::string_view line, const std::string& origin, Settings
 
 /// `required`: the user named the file, so it must exist.
 Result<Settings> ReadFile(const std::string& path, bool required) {
-  auto bytes = ReadWhole(path);
-  if (!bytes) {
-    if (!required && bytes.error().code == Code::kNotFound) return Settings();
-    return Fail(Code::kInvalid, "{}", bytes.error().message);
+  const auto text = ReadTextFile(path);
+  if (!text) {
+    if (!required && text.error().code == Code::kNotFound) return Settings();
+    return Fail(Code::kInvalid, "{}", text.error().message);
   }
-  std::istringstream file(ToPlainText(*std::move(bytes)));
   Settings settings;
-  std::string line;
-  for (int number = 1; std::getline(file, line); ++number) {
-    TRY(ReadLine(line, fmt::format("{}:{}", path, number), settings));
-  }
+  for (int number = 0; const std::string& line : SplitAt(*text, '\n'))
+    TRY(ReadLine(line, fmt::format("{}:{}", path, ++number), settings));
   return settings;
 }
 

@@ -9,7 +9,6 @@
 
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
 #include "node/options/config_options.h"
 #include "node/options/option_names.h"
 
@@ -54,9 +53,9 @@ std::string WithOptions(std::string_view text, const OptionTexts& options) {
 }
 
 Result<bool> WriteOptions(const std::filesystem::path& path, const OptionTexts& options) {
-  const auto read = ReadWhole(path);
+  const auto read = ReadTextFile(path);
   if (!read && read.error().code != Code::kNotFound) return tl::unexpected(read.error());
-  const std::string before = read ? ToPlainText(*read) : "";
+  const std::string before = read.value_or("");
   const std::string after = WithOptions(read ? before : DefaultFile(), options);
   if (after == before) return false;
   TRY(WriteWhole(path, after, Readable::kByOwner, Durability::kLasting));

@@ -58,7 +58,7 @@ function(install_sf package overrides)
   install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
   install(FILES copyright ${SF_MADE}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package})
   # sf contains code of these packages, so their notices go with it. Other systems than Debian have no such files.
-  foreach(library libacl1 libarchive libcli11 libexpected libfmt libmd libsodium libyaml nlohmann-json3)
+  foreach(library libacl1 libarchive libcli11 libexpected libfmt libmd libsodium libutf8proc libyaml nlohmann-json3)
     file(REAL_PATH /usr/share/doc/${library}-dev/copyright notice)
     install(FILES ${notice} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/linked RENAME ${library} OPTIONAL)
   endforeach()

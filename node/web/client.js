@@ -8,7 +8,7 @@ import { session } from "./session.js";
 
 const PERIOD = 20000; // The node reads the whole file for each answer, so the view asks seldom.
 
-const BREW = "brew install cmake ninja pkgconf cli11 fmt nlohmann-json tl-expected libsodium libyaml libarchive";
+const BREW = "brew install cmake ninja pkgconf cli11 fmt nlohmann-json tl-expected libsodium libyaml libarchive utf8proc";
 const BUILD = "PKG_CONFIG_PATH=$(brew --prefix libarchive)/lib/pkgconfig cmake --preset client && " +
   "cmake --build --preset client --target sf";
 

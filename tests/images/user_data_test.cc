@@ -15,10 +15,10 @@ std::string Utf16(const std::string& ascii) {
   return bytes;
 }
 
-std::string OnlyNote(const std::string& bytes) {
+std::string OnlyWarning(const std::string& bytes) {
   const UserData made = MendUserData(bytes);
-  REQUIRE(made.notes.size() == 1);
-  return made.notes[0];
+  CHECK(made.changes.empty());
+  return made.warning;
 }
 
 TEST_CASE("UserData: text that a guest can read is not changed") {
@@ -29,7 +29,8 @@ TEST_CASE("UserData: text that a guest can read is not changed") {
     INFO(text);
     const UserData made = MendUserData(text);
     CHECK((made.text == text));
-    CHECK(made.notes.empty());
+    CHECK(made.changes.empty());
+    CHECK(made.warning.empty());
   }
 }
 
@@ -39,7 +40,7 @@ TEST_CASE("UserData: text from another system is repaired, and a note names the 
                                    "#!/bin/sh\r\necho ready\r\n"s, "\n" + script}) {
     const UserData made = MendUserData(saved);
     CHECK(made.text == script);
-    CHECK(made.notes.size() == 1);
+    CHECK(made.changes.size() == 1);
   }
   CHECK(MendUserData(Utf16("#!/bin/sh\r\necho ready\r\n")).text == script);
   CHECK(MendUserData("## template: jinja\r\n#!/bin/sh\r\necho ready\r\n").text ==
@@ -49,10 +50,23 @@ TEST_CASE("UserData: text from another system is repaired, and a note names the 
         "#cloud-config\npackages: [vim]\n");
 }
 
-TEST_CASE("UserData: suspicious text is not changed, but a note warns of it") {
-  CHECK_THAT(OnlyNote("# cloud-config\n"), Contains("WARNING") && Contains("#cloud-config"));
-  CHECK_THAT(OnlyNote("echo ready\n"), Contains("WARNING"));
-  CHECK_THAT(OnlyNote("#cloud-config\nhostname: m\xfcller\n"), Contains("not UTF-8 from byte 25"));
+TEST_CASE("UserData: suspicious text is not changed, but gets a warning") {
+  CHECK_THAT(OnlyWarning("# cloud-config\n"), Contains("#cloud-config"));
+  CHECK_THAT(OnlyWarning("echo ready\n"), Contains("cloud-init ignores it"));
+  CHECK_THAT(OnlyWarning("#cloud-config\nhostname: m\xfcller\n"),
+             Contains("not UTF-8 from byte 25"));
+}
+
+TEST_CASE("UserData: unmarked and damaged UTF-16 gives the text that 0.6.0 gave, and a warning") {
+  CHECK(DecodeStoredText("a\0b\0"s) == "ab");
+  CHECK(DecodeStoredText("\0a\0b"s) == "ab");
+  CHECK(DecodeStoredText(Utf16("a") + "\x3d\xd8") == "a\uFFFD");
+  CHECK(DecodeStoredText(Utf16("a") + "\x3d\xd8x\0\0\xdey"s) == "a\uFFFDx\uFFFD");
+  for (const std::string& bytes : {"\0"s, "a\0b"s, "\x1f\x8b\0\0"s, "\0\1\2\3"s})
+    CHECK((DecodeStoredText(bytes) == bytes));
+  CHECK(MendUserData(Utf16("#!/bin/sh\n")).warning.empty());
+  CHECK_THAT(MendUserData(Utf16("#!/bin/sh\n").substr(2)).warning,
+             Contains("UTF-16 without a byte-order mark"));
 }
 
 }  // namespace

@@ -101,6 +101,7 @@ DOORS = {
     "spdlog/": ("node/base/log.",),
     "systemd/": ("node/daemon/daemon.",),
     "tl/": EVERYWHERE,
+    "utf8proc.h": ("node/base/text_encoding.cc",),
     "uv.h": ("node/base/event_loop.", "gossip/transport"),
     "zlib.h": ("node/http/gzip.cc",),
 }

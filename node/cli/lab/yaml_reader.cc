@@ -181,7 +181,7 @@ Result<Document> ReadYaml(const std::string& path, const std::string& text) {
 }  // namespace
 
 Result<Document> ParseYaml(const std::string& path, const std::string& bytes) {
-  const std::string text = ToPlainText(bytes);
+  const std::string text = WithUnixLineEnds(TRY(ToUtf8(bytes, path)));
   if (const auto bad = FindBadUtf8(text)) {
     return Fail(Code::kInvalid, "{}:{}: invalid UTF-8; save the file as UTF-8", path,
                 Advance({}, std::string_view(text).substr(0, *bad)).line);

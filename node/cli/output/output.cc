@@ -111,30 +111,27 @@ std::string TextOf(const Cell& cell, Style style) {
   return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
 }
 
-/// The number of characters.
-std::size_t Width(std::string_view text) {
-  return static_cast<std::size_t>(std::ranges::count_if(text, BeginsCharacter));
-}
-
 std::string Padded(const std::string& text, std::size_t width) {
-  return text + std::string(width - std::min(width, Width(text)), ' ');
+  return text + std::string(width - std::min(width, DisplayWidth(text)), ' ');
 }
 
-/// The bytes of a first line with at most `width` characters, which ends at a blank if it has one.
+/// The bytes of a first line of at most `width` columns, which ends at a blank if it has one.
 std::size_t FirstLine(std::string_view text, std::size_t width) {
   std::size_t end = 0;
-  for (std::size_t left = width + 1; end < text.size(); ++end) {
-    if (BeginsCharacter(text[end]) && --left == 0) break;
+  for (std::size_t used = 0, size = 0; end < text.size(); end += size) {
+    size = FirstCharacter(text.substr(end)).value_or(Utf8Character{0, 1}).size;
+    used += DisplayWidth(text.substr(end, size));
+    if (used > width) break;
   }
   if (end == text.size()) return end;
   const std::size_t blank = text.substr(0, end + 1).rfind(' ');
   return blank == std::string_view::npos || blank == 0 ? end : blank;
 }
 
-/// Breaks `text` into lines of at most `width` characters, and indents all but the first one.
+/// Breaks `text` into lines of at most `width` columns, and indents all but the first one.
 std::string Wrapped(std::string_view text, std::size_t width, std::size_t indent) {
   std::string lines;
-  while (Width(text) > width) {
+  while (DisplayWidth(text) > width) {
     const std::size_t end = FirstLine(text, width);
     lines += text.substr(0, end);
     lines += "\n" + std::string(indent, ' ');
@@ -150,7 +147,8 @@ std::string Aligned(const std::vector<Row>& rows, std::size_t columns = 0) {
   constexpr std::size_t kNarrow = 20;
   std::vector<std::size_t> widths(rows.front().size());
   for (const Row& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], Width(row[i]));
+    for (std::size_t i = 0; i < row.size(); ++i)
+      widths[i] = std::max(widths[i], DisplayWidth(row[i]));
   }
   std::size_t indent = 0;
   for (std::size_t i = 0; i + 1 < widths.size(); ++i) indent += widths[i] + 2;
@@ -313,7 +311,7 @@ std::string GrowingTable::Render(Style style, const json& objects) {
   std::vector<Row> rows = RowsOf(columns_, objects, style);
   const bool has_titles = std::exchange(is_first_, false);
   for (std::size_t i = 0; i < widths_.size() && style != Style::kSimple; ++i) {
-    for (const Row& row : rows) widths_[i] = std::max(widths_[i], Width(row[i]));
+    for (const Row& row : rows) widths_[i] = std::max(widths_[i], DisplayWidth(row[i]));
     for (Row& row : rows) row[i] = Padded(row[i], widths_[i]);
   }
   if (!has_titles) rows.erase(rows.begin());

@@ -9,7 +9,6 @@
 
 #include "node/base/reference.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
 #include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/view_parts.h"
 #include "node/types/artifact.h"

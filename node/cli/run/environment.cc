@@ -9,7 +9,6 @@
 
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
 #include "node/cli/output/terminal.h"
 
 namespace sf::cli {
@@ -58,9 +57,9 @@ void WarnOfQuotes(std::string_view entry, const std::string& where) {
 
 Result<void> AddFile(Variables& variables, const std::string& file) {
   constexpr std::string_view kExport = "export ";
-  const auto bytes = ReadWhole(file);
-  if (!bytes) return Fail(Code::kInvalid, "--env-file: {}", bytes.error().message);
-  std::istringstream lines(ToPlainText(*bytes));
+  const auto text = ReadTextFile(file);
+  if (!text) return Fail(Code::kInvalid, "--env-file: {}", text.error().message);
+  std::istringstream lines(*text);
   int number = 1;
   for (std::string line; std::getline(lines, line); ++number) {
     if (Trimmed(line).empty() || Trimmed(line).starts_with('#')) continue;

@@ -84,7 +84,7 @@ bool SshKey::IsUnprotected() const {
 Result<SshKey> ReadSshKey(const std::string& file) {
   const auto bytes = ReadWhole(file);
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
-  const std::string text(Trimmed(ToUtf8(*bytes)));
+  const std::string text(Trimmed(TRY(ToUtf8(*bytes, file))));
   if (text.empty()) return Fail(Code::kInvalid, "SSH key file {} is empty", file);
   if (text.find(kPrivateKey) != std::string::npos) {
     if (!file.ends_with(".pub") && Exists(file + ".pub")) return ReadSshKey(file + ".pub");

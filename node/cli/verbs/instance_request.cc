@@ -135,7 +135,7 @@ Result<std::string> ReadFile(const std::string& path) {
 Result<json> KeyText(const Arguments& given) {
   if (Has(given, "sshkeydata")) return json(Text(given, "sshkeydata"));
   if (!Has(given, "sshkey")) return json();
-  const std::string text = ToUtf8(TRY(ReadFile(Text(given, "sshkey"))));
+  const std::string text = TRY(ToUtf8(TRY(ReadFile(Text(given, "sshkey"))), Text(given, "sshkey")));
   if (Trimmed(text).empty())
     return Fail(Code::kInvalid, "SSH key file {} is empty", Text(given, "sshkey"));
   return json(text);

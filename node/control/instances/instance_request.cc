@@ -192,11 +192,8 @@ void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
   }
   if (spec.spare_disk_gb > 0 && spec.disks.front().size_gb.value_or(0) > 0)
     warnings.emplace_back("spare_disk has no effect, because the first disk has a size");
-  constexpr std::string_view kWarning = "WARNING";
   const auto mended = images::MendUserData(DecodeBase64(spec.user_data.value_or("")).value_or(""));
-  for (const std::string& note : mended.notes) {
-    if (note.starts_with(kWarning)) warnings.push_back("user data" + note.substr(kWarning.size()));
-  }
+  if (!mended.warning.empty()) warnings.push_back("user data: " + mended.warning);
   if (const auto error = images::FindCloudConfigError(mended.text))
     warnings.push_back("user data: cloud-init will ignore it, as it is not valid YAML: " + *error);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "images/ssh_keys.h"
+#include "images/user_data.h"
 #include "node/base/json_text.h"
 #include "node/base/reference.h"
 #include "node/base/text.h"
@@ -64,7 +65,8 @@ class KeySet {
   /// The comments in `settings` name the keys, if it has them.
   KeySet(const std::vector<std::string>& lines, const std::string& settings)
       : keys_(images::FindSshKeys(fmt::to_string(fmt::join(lines, "\n")))) {
-    for (const images::NamedSshKey& known : images::FindSshKeys(ToPlainText(settings))) {
+    for (const images::NamedSshKey& known :
+         images::FindSshKeys(WithUnixLineEnds(images::DecodeStoredText(settings)))) {
       const auto key = std::ranges::find(keys_, known.data, &images::NamedSshKey::data);
       if (key != keys_.end()) key->name = known.name;
     }
@@ -98,7 +100,8 @@ class KeySet {
   /// Older releases accepted any text, so all other lines stay as they are.
   std::string RemoveFrom(const std::string& text) const {
     std::string rest;
-    for (const std::string& line : SplitAt(ToPlainText(text), '\n')) {
+    for (const std::string& line :
+         SplitAt(WithUnixLineEnds(images::DecodeStoredText(text)), '\n')) {
       if (!IsIn(line)) rest += line + '\n';
     }
     // Comments alone are no valid ssh_key, and a rebuild would refuse them.

@@ -2,12 +2,11 @@
 #include "node/control/networks/networks.h"
 
 #include <algorithm>
-#include <iterator>
-#include <regex>
-#include <sstream>
 #include <utility>
 
 #include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/metadata.h"
@@ -30,14 +29,8 @@ void Prefer(std::vector<Network>& found, const Fits& fits) {
 }
 
 /// Returns the words of a name as people see them, without odd spaces and invisible characters.
-std::vector<std::string> Appearance(std::string name) {
-  static const std::regex invisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
-  static const std::regex odd_space("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");
-  if (std::ranges::any_of(name, [](unsigned char c) { return c > 127; })) {
-    name = std::regex_replace(std::regex_replace(name, invisible, ""), odd_space, " ");
-  }
-  std::istringstream words(name);
-  return {std::istream_iterator<std::string>(words), {}};
+std::vector<std::string> Appearance(std::string_view name) {
+  return SplitWords(WithoutInvisibles(name));
 }
 
 Result<void> CheckHasNoLookAlike(const Context& context, const Request& request,

@@ -306,7 +306,8 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
   if (instance.spec.user_data) {
     auto mended = images::MendUserData(TRY(DecodeBase64(*instance.spec.user_data)));
     drive.user_data = std::move(mended.text);
-    for (const std::string& note : mended.notes) {
+    if (!mended.warning.empty()) mended.changes.push_back("WARNING: " + mended.warning);
+    for (const std::string& note : mended.changes) {
       TRY(store_.events.Add({.object_type = "instance",
                              .object = instance.uuid.value,
                              .message = "user data: " + note}));

@@ -30,16 +30,18 @@ TEST_CASE("ParseBody: anything but a JSON object in UTF-8 is refused") {
   }
 }
 
-TEST_CASE("ParseBody: a byte-order mark and UTF-16 are accepted") {
+TEST_CASE("ParseBody: UTF-8 and UTF-16 with a byte-order mark are accepted") {
   const std::string utf16(
       "\xff\xfe{\0\"\0a\0\"\0:\0"
       "1\0}\0",
       16);
-  for (const std::string& body : {std::string("\xef\xbb\xbf{\"a\":1}"), utf16, utf16.substr(2)}) {
+  for (const std::string& body : {std::string("\xef\xbb\xbf{\"a\":1}"), utf16}) {
     const auto parsed = ParseBody(body);
     REQUIRE(parsed);
     CHECK(*parsed == json{{"a", 1}});
   }
+  CHECK_THAT(ParseBody(utf16.substr(2)).error().message,
+             Catch::Matchers::Contains("UTF-16 without a byte-order mark"));
 }
 
 // Printing JSON recurses: a megabyte of brackets once ended the process.

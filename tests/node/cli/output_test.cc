@@ -161,5 +161,15 @@ TEST_CASE("Output: the columns of a growing table keep their places") {
   CHECK(table.Render(Style::kPretty, json::array()).empty());
 }
 
+TEST_CASE("Output: a Japanese name does not shift its row") {
+  const auto row = [](const char* name) {
+    return Cells{{"NAME", std::string(name)}, {"STATE", std::string("up")}};
+  };
+  CHECK(RenderTable(row(""), {row("\u65e5\u672c\u8a9e"), row("front")}, Style::kPretty) ==
+        "NAME    STATE\n"
+        "\u65e5\u672c\u8a9e  up\n"
+        "front   up\n");
+}
+
 }  // namespace
 }  // namespace sf::cli
