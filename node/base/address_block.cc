@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <string_view>
 
 #include "node/base/number.h"
 
@@ -12,19 +11,28 @@ namespace sf {
 namespace {
 
 constexpr int kIpv6Bits = 128;
-constexpr int kMappedBits = 96;  ///< ::ffff:0:0/96 holds IPv4
 
 }  // namespace
 
-std::optional<AnyAddress> ParseAnyAddress(const std::string& text) {
+std::optional<AnyAddress> ParseAnyAddress(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) return std::nullopt;
+  const std::string terminated(text);
   AnyAddress address = {};
-  if (::inet_pton(AF_INET6, text.c_str(), address.data()) == 1) return address;
+  if (::inet_pton(AF_INET6, terminated.c_str(), address.data()) == 1) return address;
   address[10] = address[11] = 0xff;
-  if (::inet_pton(AF_INET, text.c_str(), &address[12]) == 1) return address;
+  if (::inet_pton(AF_INET, terminated.c_str(), &address[12]) == 1) return address;
   return std::nullopt;
 }
 
-Result<AddressBlock> AddressBlock::Parse(const std::string& text) {
+std::string IpAddressOf(const sockaddr& socket) {
+  const void* bytes = &reinterpret_cast<const sockaddr_in*>(&socket)->sin_addr;
+  if (socket.sa_family == AF_INET6)
+    bytes = &reinterpret_cast<const sockaddr_in6*>(&socket)->sin6_addr;
+  std::array<char, INET6_ADDRSTRLEN> text = {};
+  return ::inet_ntop(socket.sa_family, bytes, text.data(), text.size()) ? text.data() : "";
+}
+
+Result<AddressBlock> AddressBlock::Parse(std::string_view text) {
   const std::size_t slash = std::min(text.find('/'), text.size());
   const auto address = ParseAnyAddress(text.substr(0, slash));
   if (!address) {
@@ -32,9 +40,8 @@ Result<AddressBlock> AddressBlock::Parse(const std::string& text) {
   }
   const bool ipv4 = text.find(':') == std::string::npos;
   const int longest = ipv4 ? kIpv6Bits - kMappedBits : kIpv6Bits;
-  const int bits = slash == text.size()
-                       ? longest
-                       : ToNumber<int>(std::string_view(text).substr(slash + 1)).value_or(-1);
+  const int bits =
+      slash == text.size() ? longest : ToNumber<int>(text.substr(slash + 1)).value_or(-1);
   if (bits < 0 || bits > longest) {
     return Fail(Code::kInvalid, "'{}' has an invalid prefix length: expected 0 to {}", text,
                 longest);
@@ -42,12 +49,17 @@ Result<AddressBlock> AddressBlock::Parse(const std::string& text) {
   return AddressBlock{*address, ipv4 ? bits + kMappedBits : bits};
 }
 
-bool AddressBlock::Contains(const AnyAddress& address) const {
-  for (int i = 0; i < bits; ++i) {
-    const auto byte = static_cast<std::size_t>(i / 8);
-    if (((address[byte] ^ prefix[byte]) & 0x80 >> i % 8) != 0) return false;
+AnyAddress AddressBlock::First() const {
+  AnyAddress first = prefix;
+  for (int left = bits; std::uint8_t& byte : first) {
+    byte &= static_cast<std::uint8_t>(0xff00 >> std::clamp(left, 0, 8));
+    left -= 8;
   }
-  return true;
+  return first;
+}
+
+bool AddressBlock::Contains(const AnyAddress& address) const {
+  return AddressBlock{address, bits}.First() == First();
 }
 
 }  // namespace sf

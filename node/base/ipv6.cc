@@ -17,29 +17,20 @@ void PutNumber(Ipv6Address& address, std::size_t begin, std::size_t end, std::ui
   for (; end > begin; value >>= 8) address.bytes.at(--end) = static_cast<std::uint8_t>(value);
 }
 
-Ipv6Address FirstBitsOf(Ipv6Address address, int count) {
-  for (auto bit = static_cast<std::size_t>(count); bit < 8 * address.bytes.size(); ++bit)
-    address.bytes.at(bit / 8) &= static_cast<std::uint8_t>(~(0x80U >> bit % 8));
-  return address;
-}
-
 }  // namespace
 
 Result<Ipv6Address> Ipv6Address::Parse(std::string_view text) {
-  Ipv6Address address;
-  if (text.find('\0') == text.npos &&
-      ::inet_pton(AF_INET6, std::string(text).c_str(), address.bytes.data()) == 1)
-    return address;
+  const auto bytes = ParseAnyAddress(text);
+  if (bytes && text.find(':') != text.npos) return Ipv6Address{*bytes};
   return Fail(Code::kInvalid, "'{:.60}' is not an IPv6 address", text);
 }
 
 Result<Ipv6Netblock> Ipv6Netblock::Parse(std::string_view text) {
-  const std::size_t slash = text.find('/');
-  const auto address = Ipv6Address::Parse(text.substr(0, slash));
-  const int length = slash == text.npos ? -1 : ToNumber<int>(text.substr(slash + 1)).value_or(-1);
-  if (!address || length < 0 || length > 128 || FirstBitsOf(*address, length) != *address)
+  const auto block = AddressBlock::Parse(text);
+  if (!block || text.find(':') == text.npos || text.find('/') == text.npos ||
+      block->First() != block->prefix)
     return Fail(Code::kInvalid, "'{:.60}' is not a netblock like 2001:db8::/32", text);
-  return Ipv6Netblock{*address, length};
+  return Ipv6Netblock{{block->prefix}, block->bits};
 }
 
 Ipv6Netblock Ipv6Netblock::OfCluster(const std::string& cluster_id) {
@@ -56,7 +47,7 @@ Ipv6Netblock Ipv6Netblock::OfNetwork(const std::string& cluster_id, std::uint32_
 }
 
 bool Ipv6Netblock::Contains(const Ipv6Address& address) const {
-  return FirstBitsOf(address, prefix_length) == network;
+  return AddressBlock{network.bytes, prefix_length}.Contains(address.bytes);
 }
 
 Ipv6Address Ipv6Netblock::AddressOf(IpAddress ipv4) const {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/netblock.h"
 
-#include <charconv>
-
+#include "node/base/address_block.h"
 #include "node/base/check.h"
 
 namespace sf {
@@ -10,59 +9,39 @@ namespace {
 
 constexpr int kBits = 32;
 
-/// Removes a decimal number of at most `largest` from the start of `text`.
-std::optional<std::uint32_t> TakeNumber(std::string_view& text, std::uint32_t largest) {
-  std::uint32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const auto length = static_cast<std::size_t>(end - text.data());
-  // Some programs read a number with a leading zero as octal, so it is refused.
-  if (error != std::errc() || number > largest || (length > 1 && text.front() == '0')) return {};
-  text.remove_prefix(length);
-  return number;
-}
-
 std::uint32_t Mask(int prefix_length) {
   return prefix_length == 0 ? 0 : ~std::uint32_t{0} << (kBits - prefix_length);
+}
+
+IpAddress LastBitsOf(const AnyAddress& bytes) {
+  IpAddress address;
+  for (const std::uint8_t byte : bytes) address.value = address.value << 8 | byte;
+  return address;
 }
 
 }  // namespace
 
 Result<IpAddress> IpAddress::Parse(std::string_view text) {
-  std::string_view rest = text;
-  IpAddress address;
-  for (int i = 0; i < 4; ++i) {
-    if (i > 0) {
-      if (rest.empty() || rest.front() != '.') {
-        return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
-      }
-      rest.remove_prefix(1);
-    }
-    const auto byte = TakeNumber(rest, 255);
-    if (!byte) return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
-    address.value = address.value << 8 | *byte;
-  }
-  if (!rest.empty()) return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
-  return address;
+  const auto bytes = ParseAnyAddress(text);
+  if (bytes && text.find(':') == std::string_view::npos) return LastBitsOf(*bytes);
+  return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
 }
 
 Result<Netblock> Netblock::Parse(std::string_view text) {
-  const std::size_t slash = text.find('/');
-  if (slash == std::string_view::npos) {
+  if (text.find('/') == std::string_view::npos) {
     return Fail(Code::kInvalid, "'{}' is not a network: the prefix length is missing, as in /24",
                 text);
   }
-  const auto network = IpAddress::Parse(text.substr(0, slash));
-  std::string_view rest = text.substr(slash + 1);
-  const auto prefix_length = TakeNumber(rest, kBits);
-  if (!network || !prefix_length || !rest.empty()) {
+  const auto block = AddressBlock::Parse(text);
+  // Some programs read a number with a leading zero as octal, so it is refused.
+  if (!block || text.find(':') != std::string_view::npos ||
+      !text.ends_with(fmt::format("/{}", block->bits - kMappedBits))) {
     return Fail(Code::kInvalid,
                 "'{}' is not a network: expected CIDR notation, like 192.168.10.0/24", text);
   }
-  Netblock netblock;
-  netblock.network_ = *network;
-  netblock.prefix_length_ = static_cast<int>(*prefix_length);
-  if ((network->value & ~Mask(netblock.prefix_length_)) != 0) {
-    netblock.network_.value &= Mask(netblock.prefix_length_);
+  Netblock netblock = Of(LastBitsOf(block->First()));
+  netblock.prefix_length_ = block->bits - kMappedBits;
+  if (block->First() != block->prefix) {
     return Fail(Code::kInvalid, "'{}' is not a network: host bits are set; did you mean {}?", text,
                 ToString(netblock));
   }

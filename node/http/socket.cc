@@ -17,6 +17,8 @@
 
 #include <memory>
 
+#include "node/base/address_block.h"
+
 namespace sf::http {
 namespace {
 
@@ -48,13 +50,7 @@ std::string PeerOf(int descriptor) {
   sockaddr_storage peer{};
   socklen_t size = sizeof peer;
   if (::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const void* const address =
-      peer.ss_family == AF_INET6
-          ? static_cast<const void*>(&reinterpret_cast<const sockaddr_in6*>(&peer)->sin6_addr)
-          : static_cast<const void*>(&reinterpret_cast<const sockaddr_in*>(&peer)->sin_addr);
-  if (::inet_ntop(peer.ss_family, address, text.data(), text.size()) == nullptr) return {};
-  return text.data();
+  return IpAddressOf(reinterpret_cast<const sockaddr&>(peer));
 }
 
 constexpr int kBacklog = 4096;  // If a flood fills it, others cannot connect.

@@ -17,6 +17,7 @@
 #include <thread>
 
 #include "net/netlink.h"
+#include "node/base/address_block.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/netblock.h"
 
@@ -32,25 +33,13 @@ InterfaceAddresses ReadInterfaceAddresses() {
   return {first, &::freeifaddrs};
 }
 
-std::string ToText(const sockaddr_in& address) {
-  std::array<char, INET_ADDRSTRLEN> text{};
-  ::inet_ntop(AF_INET, &address.sin_addr, text.data(), text.size());
-  return text.data();
-}
-
-std::string ToText(const sockaddr_in6& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(AF_INET6, &address.sin6_addr, text.data(), text.size());
-  return text.data();
-}
-
 std::map<std::string, std::string> ReadNics() {
   const InterfaceAddresses addresses = ReadInterfaceAddresses();
   std::map<std::string, std::string> nics;
   for (const ifaddrs* entry = addresses.get(); entry != nullptr; entry = entry->ifa_next) {
     const bool loopback = (entry->ifa_flags & IFF_LOOPBACK) != 0;
     if (loopback || entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != AF_INET) continue;
-    nics[ToText(*reinterpret_cast<const sockaddr_in*>(entry->ifa_addr))] = entry->ifa_name;
+    nics[IpAddressOf(*entry->ifa_addr)] = entry->ifa_name;
   }
   return nics;
 }
@@ -71,7 +60,7 @@ std::string DefaultRouteSource() {
       ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
       ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
   if (probe >= 0) ::close(probe);
-  const std::string source = routed ? ToText(address) : "";
+  const std::string source = routed ? IpAddressOf(reinterpret_cast<const sockaddr&>(address)) : "";
   return source.starts_with("169.254.") || source == ToString(net::kDummyAddress) ? "" : source;
 }
 
@@ -179,11 +168,8 @@ std::set<std::string> ReadOwnAddresses() {
   std::set<std::string> own;
   for (const ifaddrs* entry = all.get(); entry != nullptr; entry = entry->ifa_next) {
     if (entry->ifa_addr == nullptr) continue;
-    if (entry->ifa_addr->sa_family == AF_INET) {
-      own.insert(ToText(*reinterpret_cast<const sockaddr_in*>(entry->ifa_addr)));
-    } else if (entry->ifa_addr->sa_family == AF_INET6) {
-      own.insert(ToText(*reinterpret_cast<const sockaddr_in6*>(entry->ifa_addr)));
-    }
+    if (entry->ifa_addr->sa_family == AF_INET || entry->ifa_addr->sa_family == AF_INET6)
+      own.insert(IpAddressOf(*entry->ifa_addr));
   }
   return own;
 }

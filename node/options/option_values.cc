@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/options/option_values.h"
 
-#include <arpa/inet.h>
-
+#include "node/base/address_block.h"
+#include "node/base/netblock.h"
 #include "node/base/text.h"
 
 namespace sf::options {
@@ -34,14 +34,12 @@ Result<void> IsName(const std::string& text) {
 }
 
 Result<void> IsIpv4(const std::string& text) {
-  in_addr parsed;
-  if (::inet_pton(AF_INET, text.c_str(), &parsed) == 1) return {};
-  return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
+  TRY(IpAddress::Parse(text));
+  return {};
 }
 
 Result<void> IsAddress(const std::string& text) {
-  in6_addr parsed;
-  if (IsIpv4(text) || ::inet_pton(AF_INET6, text.c_str(), &parsed) == 1) return {};
+  if (ParseAnyAddress(text)) return {};
   return Fail(Code::kInvalid, "'{}' is not an IPv4 or IPv6 address", text);
 }
 

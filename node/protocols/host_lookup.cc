@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <memory>
 
+#include "node/base/address_block.h"
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
 
@@ -24,14 +25,8 @@ std::vector<std::string> AddressesOfHost(std::string host) {
   if (::getaddrinfo(host.c_str(), nullptr, &hints, &first) != 0) return {};
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(first, &::freeaddrinfo);
   std::vector<std::string> addresses;
-  for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
-    std::array<char, NI_MAXHOST> text = {};
-    if (::getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
-                      NI_NUMERICHOST) != 0)
-      continue;
-    const std::string address = text.data();
-    addresses.push_back(address.substr(0, address.find('%')));
-  }
+  for (const addrinfo* each = first; each != nullptr; each = each->ai_next)
+    addresses.push_back(IpAddressOf(*each->ai_addr));
   return addresses;
 }
 

@@ -7,10 +7,10 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 
+#include "node/base/address_block.h"
 #include "node/base/descriptor_flags.h"
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
@@ -94,18 +94,6 @@ int OnProgress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) no
   return exchange.stop.stop_requested() || (exchange.is_wanted && !exchange.is_wanted()) ? 1 : 0;
 }
 
-std::string ToText(const sockaddr& address) {
-  std::array<char, INET6_ADDRSTRLEN> text = {};
-  const void* bytes = nullptr;
-  if (address.sa_family == AF_INET) {
-    bytes = &reinterpret_cast<const sockaddr_in&>(address).sin_addr;
-  } else if (address.sa_family == AF_INET6) {
-    bytes = &reinterpret_cast<const sockaddr_in6&>(address).sin6_addr;
-  }
-  if (bytes != nullptr) ::inet_ntop(address.sa_family, bytes, text.data(), text.size());
-  return text.data();
-}
-
 int PortOf(const sockaddr& address) {
   return ntohs(address.sa_family == AF_INET6
                    ? reinterpret_cast<const sockaddr_in6&>(address).sin6_port
@@ -127,7 +115,7 @@ bool Guarded(Exchange& exchange, std::string address, bool through_proxy) {
 
 /// libcurl connects to the address that it passes here, so it cannot change after the check.
 curl_socket_t OnOpenSocket(void* context, curlsocktype, curl_sockaddr* to) noexcept {
-  const std::string address = ToText(to->addr);
+  const std::string address = IpAddressOf(to->addr);
   auto& exchange = *static_cast<Exchange*>(context);
   if (address.empty() || !Guarded(exchange, address, IsProxy(address, PortOf(to->addr))))
     return CURL_SOCKET_BAD;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/address_block.h"
+#include "node/base/ipv6.h"
 #include "tests/catch.h"
 
 namespace sf {
@@ -19,6 +20,16 @@ TEST_CASE("AddressBlock: IPv4 and IPv6 netblocks and addresses are parsed") {
     CAPTURE(text);
     CHECK(AddressBlock::Parse(text).error().code == Code::kInvalid);
   }
+}
+
+TEST_CASE("AddressBlock: the parsers of one family refuse the other") {
+  CHECK_FALSE(sf::IpAddress::Parse("::ffff:10.0.0.1"));
+  CHECK_FALSE(sf::IpAddress::Parse({"10.0.0.1\0", 9}));
+  CHECK_FALSE(sf::Ipv6Address::Parse("10.0.0.1"));
+  for (const char* text : {"::ffff:10.0.0.0/104", "10.0.0.0/08", "0.0.0.0/-0", "010.0.0.0/8"})
+    CHECK_FALSE(sf::Netblock::Parse(text));
+  for (const char* text : {"10.0.0.0/8", "fd00::", "fd00::1/64"})
+    CHECK_FALSE(sf::Ipv6Netblock::Parse(text));
 }
 
 }  // namespace sf
