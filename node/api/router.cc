@@ -30,7 +30,7 @@ namespace {
 using nlohmann::json;
 
 Result<std::string> Decode(std::string_view segment) {
-  auto text = http::DecodePercent(segment);
+  auto text = PercentDecoded(segment);
   if (!text) return Fail(Code::kInvalid, "the path contains an invalid %-escape");
   const bool clean = std::none_of(text->begin(), text->end(), [](char c) {
     return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "node/base/check.h"
+#include "node/base/number.h"
 
 namespace sf {
 
@@ -96,6 +97,16 @@ std::string PercentEncoded(std::string_view text) {
     encoded += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   }
   return encoded;
+}
+
+std::optional<std::string> PercentDecoded(std::string_view text) {
+  std::string decoded;
+  for (std::size_t at = 0; (at = text.find('%')) != text.npos; text.remove_prefix(at + 3)) {
+    const auto byte = ToNumber<unsigned char>(text.substr(at + 1, 2), 16);
+    if (!byte || at + 3 > text.size()) return std::nullopt;
+    decoded.append(text.substr(0, at)).push_back(static_cast<char>(*byte));
+  }
+  return decoded.append(text);
 }
 
 std::string WithoutQueries(std::string_view text) {

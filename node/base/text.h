@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ std::string HexDigest(std::string_view text, std::size_t bytes);
 
 /// Encodes `text` for a URL's path or query: escapes everything except letters, digits, and -._~.
 std::string PercentEncoded(std::string_view text);
+
+/// Decodes the %-escapes in `text`. Nothing if one of them is invalid.
+std::optional<std::string> PercentDecoded(std::string_view text);
 
 /// `text` as one word for a POSIX shell.
 std::string ShellQuoted(std::string_view text);

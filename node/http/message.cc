@@ -5,30 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/text.h"
+#include "node/protocols/http_client.h"
 #include "node/types/error.h"
 
 namespace sf::http {
-namespace {
-
-char Lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-/// The byte for the escape at the start of `text`.
-std::optional<char> ReadEscape(std::string_view text) {
-  if (text.size() < 3) return std::nullopt;
-  const int high = HexDigit(text[1]);
-  const int low = HexDigit(text[2]);
-  if (high < 0 || low < 0) return std::nullopt;
-  return static_cast<char>(high * 16 + low);
-}
-
-}  // namespace
 
 std::string_view Request::Header(std::string_view name) const {
   for (const auto& [key, value] : headers) {
@@ -56,33 +36,13 @@ Response ErrorResponse(int status, Error error) {
 }
 
 bool EqualIgnoringCase(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return Lower(x) == Lower(y); });
-}
-
-std::optional<std::string> DecodePercent(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      decoded += text[i];
-      continue;
-    }
-    const auto byte = ReadEscape(text.substr(i));
-    if (!byte) return std::nullopt;
-    decoded += *byte;
-    i += 2;
-  }
-  return decoded;
+  return a.size() == b.size() && Lowered(a) == Lowered(b);
 }
 
 std::string DecodeFormText(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = text[i] == '%' ? ReadEscape(text.substr(i)) : std::nullopt;
-    decoded += byte ? *byte : text[i] == '+' ? ' ' : text[i];
-    if (byte) i += 2;
-  }
-  return decoded;
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  return Unescaped(spaced);
 }
 
 }  // namespace sf::http

@@ -90,10 +90,7 @@ Response ErrorResponse(int status, std::string_view message);
 /// Compares names as HTTP does: ignores the case of ASCII letters.
 bool EqualIgnoringCase(std::string_view a, std::string_view b);
 
-/// Decodes the %-escapes in `text`. Nothing if one of them is invalid.
-std::optional<std::string> DecodePercent(std::string_view text);
-
-/// The same for a query: a plus means a space, and an invalid escape is not changed.
+/// Decodes the %-escapes of a query: a plus means a space, and an invalid escape is not changed.
 std::string DecodeFormText(std::string_view text);
 
 }  // namespace sf::http

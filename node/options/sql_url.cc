@@ -5,6 +5,8 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 
+#include <algorithm>
+
 namespace sf {
 namespace {
 
@@ -14,32 +16,13 @@ constexpr std::size_t kMaxHosts = 16;
 constexpr std::size_t kMaxDatabaseName = 64;
 constexpr std::size_t kMaxFile = 4096;
 
-Result<int> ParseDigits(std::string_view digits, int base, int low, int high) {
-  const auto value = ToNumber<int>(digits, base);
-  if (!value || *value < low || *value > high) {
-    return Fail(Code::kInvalid, "not a number from {} to {}", low, high);
-  }
-  return *value;
-}
-
-Result<std::string> PercentDecoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    if (c == '%') {
-      const std::string_view digits = text.substr(i + 1, 2);
-      const auto byte = ParseDigits(digits, 16, 1, 255);
-      if (digits.size() != 2 || !byte) {
-        return Fail(Code::kInvalid, "a '%' is not followed by two hexadecimal digits; write %25");
-      }
-      c = static_cast<char>(*byte);
-      i += 2;
-    }
-    if ((c >= 0 && c < ' ') || c == 0x7f)
-      return Fail(Code::kInvalid, "the URL contains a control character");
-    out += c;
-  }
-  return out;
+Result<std::string> DecodePart(std::string_view text) {
+  auto decoded = PercentDecoded(text);
+  if (!decoded)
+    return Fail(Code::kInvalid, "a '%' is not followed by two hexadecimal digits; write %25");
+  if (std::ranges::any_of(*decoded, [](unsigned char c) { return c < ' ' || c == 0x7f; }))
+    return Fail(Code::kInvalid, "the URL contains a control character");
+  return *std::move(decoded);
 }
 
 Result<SqlUrl::Host> ParseHost(std::string_view text) {
@@ -47,9 +30,9 @@ Result<SqlUrl::Host> ParseHost(std::string_view text) {
   const bool bracketed = text.starts_with('[');
   const std::size_t colon = text.find(':', bracketed ? text.find(']') : 0);
   if (colon != std::string_view::npos) {
-    const auto port = ParseDigits(text.substr(colon + 1), 10, 1, 65535);
-    if (!port) return Fail(Code::kInvalid, "invalid port: expected a number from 1 to 65535");
-    host.port = *port;
+    host.port = ToNumber<std::uint16_t>(text.substr(colon + 1)).value_or(0);
+    if (host.port == 0)
+      return Fail(Code::kInvalid, "invalid port: expected a number from 1 to 65535");
   }
   std::string_view name = text.substr(0, colon);
   const bool closed = bracketed && name.size() > 2 && name.ends_with(']');
@@ -103,12 +86,12 @@ Result<SqlUrl> ParseSqlUrl(std::string_view text) {
 
   SqlUrl url;
   url.hosts = TRY(ParseSqlHosts(authority.substr(at + 1)));
-  url.user = TRY(PercentDecoded(login.substr(0, colon)));
+  url.user = TRY(DecodePart(login.substr(0, colon)));
   if (url.user.empty()) return Fail(Code::kInvalid, "the URL has no user name");
   if (colon != std::string_view::npos) {
-    url.password = TRY(PercentDecoded(login.substr(colon + 1)));
+    url.password = TRY(DecodePart(login.substr(colon + 1)));
   }
-  url.database = TRY(PercentDecoded(text.substr(slash + 1)));
+  url.database = TRY(DecodePart(text.substr(slash + 1)));
   if (url.database.empty() || !HasOnlyAlphanumerics(url.database, "_$-") ||
       url.database.size() > kMaxDatabaseName) {
     return Fail(Code::kInvalid,

@@ -13,12 +13,6 @@
 namespace sf {
 namespace {
 
-std::string Unescaped(const std::string& text) {
-  const std::unique_ptr<char, decltype(&curl_free)> plain(
-      curl_easy_unescape(nullptr, text.c_str(), 0, nullptr), &curl_free);
-  return plain ? plain.get() : "";
-}
-
 /// Collects a server's response, in order to quote it.
 class Reply {
  public:

@@ -12,6 +12,7 @@
 
 #include "node/base/address_block.h"
 #include "node/base/descriptor_flags.h"
+#include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
 #include "node/protocols/host_lookup.h"
@@ -34,7 +35,7 @@ struct Exchange {
   std::function<bool()> is_wanted = {};
 
   HttpHead head = {};
-  std::size_t head_bytes = 0;
+  std::string head_text = {};
   std::uint64_t received = 0;
   bool head_given = false;
   bool body_unwanted = false;
@@ -45,6 +46,7 @@ struct Exchange {
 
   void GiveHead() {
     if (std::exchange(head_given, true)) return;
+    head = HttpHead::Parse(head_text);
     body_unwanted = !on_head(head);
   }
 };
@@ -52,24 +54,10 @@ struct Exchange {
 std::size_t OnHeader(char* bytes, std::size_t, std::size_t count, void* context) noexcept {
   auto& exchange = *static_cast<Exchange*>(context);
   const std::string_view line(bytes, count);
-  if (line.starts_with("HTTP/")) {  // Redirects start a new answer.
-    exchange.head = {};
-    exchange.head_bytes = 0;
-    const auto space = line.find(' ');
-    for (const char digit : line.substr(std::min(space, line.size() - 1) + 1, 3)) {
-      exchange.head.status = exchange.head.status * 10 + (digit - '0');
-    }
-    return count;
-  }
-  exchange.head_bytes += count;
-  if (exchange.head_bytes > kMaxHeadBytes) {
-    exchange.refusal = "the response headers are too large";
-    return 0;
-  }
-  if (const auto colon = line.find(':'); colon != std::string_view::npos) {
-    exchange.head.headers[Lowered(line.substr(0, colon))] = Trimmed(line.substr(colon + 1));
-  }
-  return count;
+  if (line.starts_with("HTTP/")) exchange.head_text.clear();  // Redirects start a new response.
+  if (exchange.head_text.append(line).size() <= kMaxHeadBytes) return count;
+  exchange.refusal = "the response headers are too large";
+  return 0;
 }
 
 std::size_t OnBody(char* bytes, std::size_t, std::size_t count, void* context) noexcept {
@@ -150,9 +138,26 @@ Result<Slist> ToSlist(const HttpHeaders& headers) {
 
 }  // namespace
 
+HttpHead HttpHead::Parse(std::string_view text) {
+  HttpHead head;
+  head.status = ToNumber<int>(text.substr(text.find(' ') + 1, 3)).value_or(0);
+  for (const std::string_view line : SplitAt(text, '\n')) {
+    if (const auto colon = line.find(':'); colon != std::string_view::npos)
+      head.headers[Lowered(line.substr(0, colon))] = Trimmed(line.substr(colon + 1));
+  }
+  return head;
+}
+
 std::string HttpHead::Header(const std::string& name) const {
   const auto found = headers.find(name);
   return found == headers.end() ? "" : found->second;
+}
+
+std::string Unescaped(const std::string& text) {
+  int size = 0;
+  const std::unique_ptr<char, decltype(&curl_free)> plain(
+      curl_easy_unescape(nullptr, text.c_str(), static_cast<int>(text.size()), &size), &curl_free);
+  return plain ? std::string(plain.get(), static_cast<std::size_t>(size)) : "";
 }
 
 std::string WithoutCredentials(std::string_view url) {

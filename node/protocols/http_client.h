@@ -24,6 +24,8 @@ struct HttpHead {
   int status = 0;
   HttpHeaders headers;
 
+  /// Reads the status line and the headers of a response.
+  static HttpHead Parse(std::string_view text);
   /// Empty if there is none.
   std::string Header(const std::string& name) const;
 };
@@ -83,6 +85,9 @@ struct HttpDownload {
   /// request. An error ends the download, unless the host has other addresses.
   HttpGuard guard = {};
 };
+
+/// Decodes the valid %-escapes in `text`, and leaves invalid ones as they are.
+std::string Unescaped(const std::string& text);
 
 /// `url` without user name and password, for messages.
 std::string WithoutCredentials(std::string_view url);

@@ -9,7 +9,6 @@
 #include <array>
 
 #include "node/base/number.h"
-#include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
 #include "node/protocols/socket_stream.h"
 
@@ -109,20 +108,6 @@ std::string RequestText(const HttpRequest& request) {
   return text + "\r\n";
 }
 
-HttpHead ParseHead(std::string_view text) {
-  HttpHead head;
-  const std::string_view status = text.substr(std::min(text.find(' '), text.size() - 1) + 1, 3);
-  head.status = ToNumber<int>(status).value_or(0);
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find("\r\n"));
-    text.remove_prefix(std::min(line.size() + 2, text.size()));
-    const std::size_t colon = line.find(':');
-    if (colon == std::string_view::npos) continue;
-    head.headers[Lowered(line.substr(0, colon))] = Trimmed(line.substr(colon + 1));
-  }
-  return head;
-}
-
 /// An encrypted connection needs libcurl, which takes tens of kilobytes. For others, the socket is
 /// enough.
 std::unique_ptr<ByteStream> Lighter(std::unique_ptr<CurlStream> stream, const std::string& url) {
@@ -163,7 +148,7 @@ Result<HttpSwitch> SwitchProtocol(const HttpRequest& request) {
                     WithoutCredentials(request.url));
       }
       body = end + 4;
-      answer.response.head = ParseHead(received.substr(0, end));
+      answer.response.head = HttpHead::Parse(received.substr(0, end));
       if (answer.response.head.status == 101) {
         stream->first = received.substr(body);
         answer.stream = Lighter(std::move(stream), request.url);
