@@ -18,7 +18,9 @@ sf_library(sf_common
   text_encoding.cc
   typed_value.cc
   uuid.cc
-  ipv6.cc)
+  ipv6.cc
+  table.cc
+  terminal.cc)
 set_source_files_properties(release.cc PROPERTIES COMPILE_DEFINITIONS SF_RELEASE="${SF_RELEASE}")
 target_link_libraries(sf_common
   PUBLIC sf_options Threads::Threads sf_fmt nlohmann_json::nlohmann_json

@@ -2,14 +2,13 @@
 #include "node/commands/notify.h"
 
 #include <fmt/chrono.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
-#include <iostream>
 #include <string>
 #include <vector>
 
+#include "node/base/terminal.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/daemon/settings.h"
@@ -26,13 +25,7 @@ using notify::Targets;
 constexpr std::string_view kNoTarget = "none";
 
 Result<std::string> ReadSecretLine(const std::string& what) {
-  std::string line;
-  if (::isatty(STDIN_FILENO) == 0) {
-    std::getline(std::cin, line);
-  } else if (const char* const typed = ::getpass(fmt::format("Enter {}: ", what).c_str())) {
-    line = typed;
-  }
-  line = TRY(ToUtf8(line, what));
+  std::string line = TRY(ToUtf8(ReadHiddenLine(fmt::format("Enter {}: ", what).c_str()), what));
   if (line.ends_with('\r')) line.pop_back();
   if (line.empty()) return Fail(Code::kInvalid, "expected {} on standard input", what);
   return line;

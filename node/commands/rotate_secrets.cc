@@ -8,7 +8,6 @@
 #include <chrono>
 #include <cstdio>
 #include <functional>
-#include <iostream>
 #include <map>
 #include <string>
 #include <thread>
@@ -18,7 +17,7 @@
 #include "node/base/file.h"
 #include "node/base/fingerprint.h"
 #include "node/base/log.h"
-#include "node/base/text.h"
+#include "node/base/terminal.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/key_rotation.h"
@@ -43,13 +42,7 @@ void PrintAtOnce(const std::string& line) {
 
 /// Without a terminal, only a `guess` needs --yes.
 Result<void> ConfirmRotation(bool guess) {
-  std::string answer = guess ? "no" : "yes";
-  if (::isatty(STDIN_FILENO) == 1) {
-    fmt::print("Continue? [y/N] ");
-    std::fflush(stdout);
-    std::getline(std::cin, answer);
-  }
-  if (Lowered(answer).starts_with('y')) return {};
+  if (::isatty(STDIN_FILENO) == 1 ? AskYesOrNo("Continue?") : !guess) return {};
   return Fail(Code::kConflict, "aborted, nothing was changed; pass --yes to skip the confirmation");
 }
 

@@ -14,6 +14,7 @@
 #include "compute/hypervisor.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/terminal.h"
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
@@ -80,15 +81,6 @@ void PrintPlan(const Config& config, const std::string& cluster) {
                                 : WithoutPassword(config.sql),
        "--sql-url FILE");
   fmt::print("\n");
-}
-
-/// No answer, for example without a terminal, means no.
-bool Agrees() {
-  fmt::print("Continue? [Y/n] ");
-  std::fflush(stdout);
-  std::string answer;
-  return std::getline(std::cin, answer) &&
-         (answer.empty() || answer.front() == 'y' || answer.front() == 'Y');
 }
 
 Result<void> CheckCanInvite(const Config& config) {
@@ -261,7 +253,7 @@ Result<void> SetUp(const Invocation& invocation) {
     if (revival) PrintRevival(config, *revival);
   }
   if (invocation.dry_run) return {};
-  if (!known && !invocation.yes && !Agrees()) {
+  if (!known && !invocation.yes && !AskYesOrNo("Continue?", /*by_default=*/true)) {
     return Fail(Code::kConflict,
                 "aborted, nothing was changed; pass --yes to skip the confirmation");
   }

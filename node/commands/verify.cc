@@ -13,6 +13,7 @@
 #include "images/image_index.h"
 #include "images/integrity.h"
 #include "images/lost_found.h"
+#include "node/base/terminal.h"
 #include "node/base/terminal_text.h"
 #include "node/protocols/local_api.h"
 #include "node/reconcile/images/repair_report.h"
@@ -23,27 +24,24 @@ namespace {
 namespace fs = std::filesystem;
 
 /// It is drawn only on a terminal.
-class ProgressBar {
+class ReadProgress {
  public:
-  explicit ProgressBar(std::uint64_t total) : total_(total) {}
+  explicit ReadProgress(std::uint64_t total) : total_(total) {}
 
   void Advance(std::uint64_t bytes) {
-    constexpr std::uint64_t kWidth = 30;
     done_ += bytes;
     const auto now = std::chrono::steady_clock::now();
     if (!visible_ || now < next_) return;
     next_ = now + std::chrono::milliseconds(200);
-    const std::uint64_t percent = done_ >= total_ ? 100 : done_ * 100 / total_;
-    fmt::print(stderr, "\r[{:<{}}] {:>3} %  {} of {} MB", std::string(percent * kWidth / 100, '#'),
-               kWidth, percent, done_ >> 20, total_ >> 20);
+    fmt::print(stderr, "\r{} {} of {} MB", ProgressBar(done_, total_), done_ >> 20, total_ >> 20);
   }
   void Clear() const {
-    if (visible_) fmt::print(stderr, "\r\033[K");
+    if (visible_) std::fputs(kClearLine, stderr);
   }
 
  private:
-  const bool visible_ = ::isatty(STDERR_FILENO) == 1;
   const std::uint64_t total_;
+  const bool visible_ = total_ > 0 && ::isatty(STDERR_FILENO) == 1;
   std::uint64_t done_ = 0;
   std::chrono::steady_clock::time_point next_;
 };
@@ -95,7 +93,7 @@ Result<void> VerifyStoredFiles(const fs::path& storage) {
   if (::access((storage / "blobs").c_str(), R_OK) != 0) return FailErrno("read", storage / "blobs");
   const auto files = images::FilesToVerify(storage);
   const std::uint64_t total = images::TotalBytes(files);
-  ProgressBar bar(total);
+  ReadProgress bar(total);
   std::vector<fs::path> damaged;
   std::size_t unchecked = 0;
   for (const fs::path& file : files) {

@@ -23,10 +23,9 @@ std::string Done(std::string_view of_what, std::int64_t bytes, std::int64_t tota
 }
 
 std::string Bar(const ByteProgress& progress) {
-  constexpr std::int64_t kWidth = 10;
   if (progress.bytes <= 0 || progress.total_bytes <= 0) return "";
-  const auto filled = std::min(progress.bytes * kWidth / progress.total_bytes, kWidth);
-  return fmt::format(" [{:{}}]", std::string(static_cast<std::size_t>(filled), '#'), kWidth);
+  return " " + ProgressBar(static_cast<std::uint64_t>(progress.bytes),
+                           static_cast<std::uint64_t>(progress.total_bytes));
 }
 
 void Write(std::string_view text) {

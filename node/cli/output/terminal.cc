@@ -10,23 +10,12 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
-#include <iostream>
 #include <limits>
 
-#include "node/base/text.h"
 #include "node/cli/output/output.h"
 
 namespace sf::cli {
 namespace {
-
-termios as_it_was;  // for the signal handler
-
-/// Ctrl-C restores the terminal and ends the program.
-void RestoreTerminal(int signal) {
-  ::tcsetattr(STDIN_FILENO, TCSANOW, &as_it_was);
-  std::signal(signal, SIG_DFL);
-  ::raise(signal);
-}
 
 std::atomic<int> interruption = 0;
 std::atomic<std::time_t> interrupted_at = 0;
@@ -83,47 +72,9 @@ std::size_t TerminalColumns() {
   return size.ws_col;
 }
 
-std::string ReadHiddenLine(const char* prompt) {
-  const bool hides = ::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &as_it_was) == 0;
-  if (hides) {
-    termios hidden = as_it_was;
-    hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-    std::signal(SIGINT, &RestoreTerminal);
-    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-    std::fputs(prompt, stderr);
-  }
-  std::string line;
-  std::getline(std::cin, line);
-  if (hides) {
-    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &as_it_was);
-    std::signal(SIGINT, SIG_DFL);
-    std::fputc('\n', stderr);
-  }
-  return line;
-}
-
-RawTerminal::RawTerminal()
-    : is_terminal_(::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &as_it_was) == 0) {
-  if (!is_terminal_) return;
-  termios raw = as_it_was;
-  ::cfmakeraw(&raw);
-  for (const int signal : {SIGTERM, SIGHUP}) std::signal(signal, &RestoreTerminal);
-  ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
-}
-
-RawTerminal::~RawTerminal() {
-  if (!is_terminal_) return;
-  ::tcsetattr(STDIN_FILENO, TCSANOW, &as_it_was);
-  for (const int signal : {SIGTERM, SIGHUP}) std::signal(signal, SIG_DFL);
-}
-
 Result<void> Confirm(const std::string& consequence) {
   ::tcflush(STDIN_FILENO, TCIFLUSH);  // What was typed before the question is no answer to it.
-  fmt::print(stderr, "{} Continue? [y/N]: ", Printable(consequence));
-  std::string line;
-  std::getline(std::cin, line);
-  if (const std::string answer = Lowered(Trimmed(line)); answer == "y" || answer == "yes")
-    return {};
+  if (AskYesOrNo(Printable(consequence) + " Continue?")) return {};
   return Fail(Code::kConflict, "nothing was changed");
 }
 

@@ -9,31 +9,12 @@
 #include <csignal>
 
 #include "node/base/result.h"
+#include "node/base/terminal.h"
 
 namespace sf::cli {
 
-inline constexpr const char* kClearLine = "\r\033[K";
-
 /// The width of standard output; 0 if it is no terminal.
 std::size_t TerminalColumns();
-
-/// Reads a line from standard input. On a terminal, prints `prompt`, and hides what is typed.
-std::string ReadHiddenLine(const char* prompt);
-
-/// Standard input passes each key on as it is typed, also Ctrl-C, until this object ends. Does
-/// nothing if it is no terminal.
-class RawTerminal {
- public:
-  RawTerminal();
-  ~RawTerminal();
-  RawTerminal(const RawTerminal&) = delete;
-  RawTerminal& operator=(const RawTerminal&) = delete;
-
-  bool is_terminal() const { return is_terminal_; }
-
- private:
-  bool is_terminal_;
-};
 
 /// Prints `consequence`, and asks whether to go on. kConflict unless the answer is yes.
 Result<void> Confirm(const std::string& consequence);

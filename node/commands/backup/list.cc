@@ -5,33 +5,19 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "node/base/file.h"
+#include "node/base/table.h"
 #include "node/commands/backup/contents.h"
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/verification.h"
 
 namespace sf {
 namespace {
-
-constexpr std::size_t kListColumns = 6;
-using ListRow = std::array<std::string, kListColumns>;
-
-void PrintAligned(const std::vector<ListRow>& rows) {
-  std::array<std::size_t, kListColumns - 1> widths = {};
-  for (const ListRow& row : rows) {
-    for (std::size_t i = 0; i < widths.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  for (const ListRow& row : rows) {
-    for (std::size_t i = 0; i < widths.size(); ++i) fmt::print("{:<{}}  ", row[i], widths[i]);
-    fmt::print("{}\n", row.back());
-  }
-}
 
 /// Returns the images of all backups, each once, sorted by owner, name and date.
 std::vector<SavedImage> DistinctImages(const std::vector<BackupContents>& backups) {
@@ -62,7 +48,7 @@ Result<void> ListSavedImages(const std::filesystem::path& directory) {
     if (!saved) return "(missing)";
     return saved->path.string() + (damaged.contains(saved->path) ? " (damaged)" : "");
   };
-  std::vector<ListRow> rows = {{"OWNER", "KIND", "NAME", "DISK", "DATE", "PATH"}};
+  std::vector<TableRow> rows = {{"OWNER", "KIND", "NAME", "DISK", "DATE", "PATH"}};
   for (const SavedImage& image : DistinctImages(catalog.backups)) {
     if (!folder.Find(image.layers.front())) continue;
     const std::string disk = image.device.empty() ? "-" : image.device;
@@ -74,7 +60,7 @@ Result<void> ListSavedImages(const std::filesystem::path& directory) {
     for (auto base = image.layers.begin() + 1; base != image.layers.end(); ++base)
       rows.push_back({image.owner, "base", base->uuid.value, disk, date, path_of(*base)});
   }
-  PrintAligned(rows);
+  fmt::print("{}", Aligned(rows));
   if (catalog.is_whole) return {};
   return Fail(Code::kCorrupt,
               "the list omits files that are referenced only by an unreadable backup");

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iostream>
 #include <map>
 #include <thread>
 #include <vector>
 
 #include <fmt/ranges.h>
 #include "node/base/file.h"
+#include "node/base/terminal.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/local_copy.h"
@@ -227,11 +227,7 @@ Result<void> RecoverDatabase(const Invocation& invocation) {
                copy.at ? "history has diverged" : copy.state);
   }
   if (!invocation.yes) {
-    fmt::print("Continue without it? [y/N] ");
-    std::fflush(stdout);
-    std::string answer;
-    std::getline(std::cin, answer);
-    if (!answer.starts_with('y') && !answer.starts_with('Y')) {
+    if (!AskYesOrNo("Continue without it?")) {
       return Fail(Code::kConflict,
                   "aborted, nothing was changed; pass --yes to skip the confirmation");
     }
