@@ -28,8 +28,9 @@ sf_linked_in(sf_md $<TARGET_NAME_IF_EXISTS:PkgConfig::MD> md)
 sf_linked_in(sf_sodium PkgConfig::SODIUM sodium)
 sf_linked_in(sf_utf8proc PkgConfig::UTF8PROC utf8proc)
 sf_linked_in(sf_yaml PkgConfig::YAML yaml)
-# sf only reads tar and writes files, and that part of libarchive needs none of the compressors.
+# sf uses only plain tar. The linker must drop the other code of libarchive, which would need all its compressors.
 sf_linked_in(sf_archive PkgConfig::ARCHIVE archive acl)
+target_link_options(sf_archive INTERFACE $<$<BOOL:$<TARGET_PROPERTY:SF_LINKS_IN>>:LINKER:--gc-sections>)
 
 # Debian has no static fmt, so the parts of sf take all of it from its headers.
 add_library(sf_fmt INTERFACE)

@@ -79,7 +79,7 @@ EVERYWHERE = ("compute/", "images/", "net/", "node/", "templates/", "gossip/tran
 DOORS = {
     "CLI/": ("node/options/command_line.", "node/cli/command_line.cc", "node/help/help.cc"),
     "CommonCrypto/": ("node/protocols/web_socket.cc",),
-    "archive": ("images/archive.", "net/services_image.", "node/cli/files/unpack."),
+    "archive": ("images/archive.", "net/services_image.", "node/cli/files/pack.cc", "node/cli/files/unpack."),
     "yaml.h": ("images/cloud_config.cc", "node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),
     "cppconn/": ("node/store/sql/connection.",),
     "curl/": ("node/protocols/curl_handle.",),

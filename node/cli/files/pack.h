@@ -12,6 +12,8 @@
 #include "node/cli/files/copy_rules.h"
 #include "node/cli/files/file_tree.h"
 
+struct archive;
+
 namespace sf::cli {
 
 /// Describes a file of any type in a local folder.
@@ -26,14 +28,15 @@ std::vector<SourceFile> ListSourceFiles(const std::string& folder, Omissions& un
 
 /// Writes a tar archive without owners. After a failure, the archive is unusable.
 ///
-/// It has GNU's format, which takes names of any length as they are, and which every tar reads. The
-/// writer of libarchive would link all its compressors into sf.
+/// It has GNU's format, which takes names of any length as they are, and which every tar reads.
 class Packer {
  public:
   enum class HardLinks : std::uint8_t { kKept, kCopied };
 
-  Packer(ByteSink output, HardLinks hard_links)
-      : output_(std::move(output)), hard_links_(hard_links) {}
+  Packer(ByteSink output, HardLinks hard_links);
+  ~Packer();
+  Packer(const Packer&) = delete;
+  Packer& operator=(const Packer&) = delete;
 
   /// Adds the local file `path` as `name`. Returns the facts of what was really packed, for a
   /// regular file with a digest only on request. Sockets and deleted files are skipped.
@@ -43,12 +46,18 @@ class Packer {
   Result<void> Finish();
 
  private:
+  /// `link` is the target of a symbolic link, or the first name of a regular file.
+  Result<void> AddHeader(const std::string& name, struct stat status, unsigned mode,
+                         const std::string& link = "");
   Result<std::string> AddContent(int file, const std::string& path, std::uintmax_t size,
                                  bool with_digest);
-  Result<void> Write(std::string_view bytes);
+  /// Checks the `status` of a call of libarchive, and passes its output on once there is enough.
+  Result<void> Send(std::int64_t status);
 
   const ByteSink output_;
   const HardLinks hard_links_;
+  archive* const archive_;
+  bool is_abandoned_ = false;
   std::string unsent_;
   /// Holds the first name of each file that has several, and its facts.
   std::map<std::pair<dev_t, ino_t>, std::pair<std::string, FileFacts>> linked_;

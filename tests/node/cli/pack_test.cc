@@ -38,5 +38,27 @@ TEST_CASE("Packer: a file that shrinks is not filled up") {
   CHECK(added.error().message.ends_with("shrank during the copy"));
 }
 
+TEST_CASE("Packer: tar restores long names, names that are not UTF-8, and links") {
+  const test::TestDirectory folder;
+  const std::string name = std::string(150, 'n') + "\xfc";
+  std::ofstream(folder / "file") << "text";
+  std::filesystem::create_hard_link(folder / "file", folder / "hard");
+  std::filesystem::create_symlink(name, folder / "soft");
+  const auto append = [&folder](std::string_view bytes) -> Result<void> {
+    std::ofstream(folder / "archive", std::ios::app) << bytes;
+    return {};
+  };
+  Packer packer(append, Packer::HardLinks::kKept);
+  CHECK(packer.AddEmptyFolder("out", 0750));
+  CHECK(packer.Add(folder / "file", "out/" + name, 0640));
+  CHECK(packer.Add(folder / "hard", "out/hard", 0640));
+  CHECK(packer.Add(folder / "soft", "out/soft", 0777));
+  REQUIRE(packer.Finish());
+  REQUIRE(RunProgram({"tar", "-xf", folder / "archive", "-C", folder / "."}) == 0);
+  CHECK(std::filesystem::read_symlink(folder / "out/soft") == name);
+  CHECK(std::filesystem::equivalent(folder / "out/soft", folder / "out/hard"));
+  CHECK(std::filesystem::file_size(folder / "out/hard") == 4);
+}
+
 }  // namespace
 }  // namespace sf::cli
