@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <sstream>
 #include <string_view>
 #include <thread>
 #include <type_traits>
@@ -18,6 +17,7 @@
 #include "node/base/file.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/gateway_mac.h"
+#include "node/base/log.h"
 #include "node/base/number.h"
 
 namespace sf::net {
@@ -56,29 +56,20 @@ std::string SynAck(const std::string& addresses, std::uint16_t from, std::uint16
 }
 
 template <class Address>
-std::optional<ConnectionOf<Address>> ParseConnection(const std::string& element) {
-  ConnectionOf<Address> connection;
-  std::string dot, guest, peer;
-  std::istringstream words(element);
-  words >> connection.mac >> dot >> guest >> dot >> connection.guest.port >> dot >> peer >> dot >>
-      connection.peer.port;
-  const auto guest_address = Address::Parse(guest), peer_address = Address::Parse(peer);
-  if (!words || !guest_address || !peer_address || connection.mac.size() != 3 * ETH_ALEN - 1)
-    return std::nullopt;
-  connection.guest.address = *guest_address;
-  connection.peer.address = *peer_address;
-  return connection;
-}
-
-template <class Address>
-std::vector<ConnectionOf<Address>> ParseSet(const std::string& listed) {
+std::vector<ConnectionOf<Address>> ParseSet(const nlohmann::json& set) try {
   std::vector<ConnectionOf<Address>> connections;
-  std::istringstream elements(listed.substr(listed.rfind('{') + 1));
-  for (std::string element; std::getline(elements, element, ',');) {
-    if (const auto connection = ParseConnection<Address>(element))
-      connections.push_back(*connection);
+  for (const auto& element : set.value("elem", nlohmann::json::array())) {
+    // "elem" adds the time that is left, if there is any.
+    const auto& key =
+        (element.contains("elem") ? element.at("elem").at("val") : element).at("concat");
+    const auto guest = Address::Parse(key.at(1).template get<std::string>());
+    const auto peer = Address::Parse(key.at(3).template get<std::string>());
+    if (guest && peer) connections.push_back({key.at(0), {*guest, key.at(2)}, {*peer, key.at(4)}});
   }
   return connections;
+} catch (const nlohmann::json::exception& error) {
+  log::Warn("cannot read the connections of guests: {}", error.what());
+  return {};
 }
 
 template <class Address>
@@ -86,8 +77,9 @@ Result<std::vector<ConnectionOf<Address>>> ReadConnections(const std::string& cl
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = "bridge " + ConnectionsTable(cluster_id);
   if (!TRY(nftables.Tables()).contains(table)) return std::vector<ConnectionOf<Address>>();
-  return ParseSet<Address>(
-      TRY(nftables.Run(fmt::format("list set {} {}", table, kSetOf<Address>))));
+  const auto sets = TRY(nftables.List("set", fmt::format("set {} {}", table, kSetOf<Address>),
+                                      Nftables::Elements::kIncluded));
+  return ParseSet<Address>(sets.empty() ? nlohmann::json::object() : sets.front());
 }
 
 }  // namespace
@@ -96,8 +88,8 @@ std::string ConnectionsTable(const std::string& cluster_id) {
   return fmt::format("shakenfist_connections_{:.8}", cluster_id);
 }
 
-std::vector<GuestConnection> ParseConnections(const std::string& listed) {
-  return ParseSet<IpAddress>(listed);
+std::vector<GuestConnection> ParseConnections(const nlohmann::json& set) {
+  return ParseSet<IpAddress>(set);
 }
 
 std::string KeepalivePacket(const GuestConnection& connection) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,8 @@ using GuestConnection = ConnectionOf<IpAddress>;
 /// The name of the table of connections.nft.
 std::string ConnectionsTable(const std::string& cluster_id);
 
-/// Reads the elements of that table's set, as nft(8) lists it.
-std::vector<GuestConnection> ParseConnections(const std::string& listed);
+/// Reads the elements of that table's set, as Nftables::List() returns it.
+std::vector<GuestConnection> ParseConnections(const nlohmann::json& set);
 
 /// An IP packet from the peer with SYN and ACK. The guest answers with an ACK and changes nothing
 /// (RFC 5961, 4.2). A bare ACK would not pass a NAT inside the guest: its sequence number is

@@ -366,7 +366,7 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
   if (!taps.empty()) TRY(TRY(Netlink::Open()).Do(changes));
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = RulesTable(cluster_id_);
-  const std::string sets = TRY(nftables.RunTerse("list sets netdev"));
+  const auto sets = TRY(nftables.List("set", "sets netdev"));
   std::string commands;
   for (const std::string& chain : chains) {
     // Some kernels remove a chain with its tap. Add it first, so that it can be deleted.
@@ -374,7 +374,7 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
     for (const std::string& name : {chain, chain + kToGuest})
       commands +=
           fmt::format("add chain netdev {0} {1}\ndelete chain netdev {0} {1}\n", table, name);
-    if (sets.find("set " + chain) != sets.npos)
+    if (std::ranges::any_of(sets, [&](const json& set) { return set.value("name", "") == chain; }))
       commands += fmt::format("delete set netdev {} {}\n", table, chain);
   }
   if (!commands.empty()) TRY(nftables.Run(commands));
@@ -383,6 +383,7 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
   return {};
 }
 
+// The JSON of nft 1.0.6 omits the comments of chains.
 Result<GuestNics::Chains> GuestNics::ReadChains(Nftables& nftables) const {
   const std::string table = RulesTable(cluster_id_);
   Chains chains;

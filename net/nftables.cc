@@ -60,14 +60,23 @@ Result<std::string> Nftables::Run(const std::string& commands) {
   return output;
 }
 
-Result<std::string> Nftables::RunTerse(const std::string& commands) {
-  nft_ctx_output_set_flags(context_.get(), NFT_CTX_OUTPUT_HANDLE | NFT_CTX_OUTPUT_TERSE);
-  auto output = Run(commands);
+Result<std::vector<nlohmann::json>> Nftables::List(const char* kind, const std::string& what,
+                                                   Elements elements) {
+  const unsigned terse = elements == Elements::kOmitted ? unsigned{NFT_CTX_OUTPUT_TERSE} : 0U;
+  nft_ctx_output_set_flags(context_.get(), NFT_CTX_OUTPUT_JSON | terse);
+  auto output = Run("list " + what);
   nft_ctx_output_set_flags(context_.get(), NFT_CTX_OUTPUT_HANDLE);
-  return output;
+  auto listing = nlohmann::json::parse(TRY(std::move(output)), nullptr, false);
+  if (!listing.is_object()) return Fail(Code::kCorrupt, "nftables: list {} gave no JSON", what);
+  std::vector<nlohmann::json> objects;
+  for (nlohmann::json& entry : listing["nftables"]) {
+    if (entry.contains(kind)) objects.push_back(std::move(entry[kind]));
+  }
+  return objects;
 }
 
 // For "list tables" and "list counter", nft 1.0.6 reads all elements of all sets, even if terse.
+// Its JSON for "list chains" omits the tables without a chain.
 Result<std::set<std::string>> Nftables::Tables() {
   std::istringstream lines(TRY(Run("list chains")));
   std::set<std::string> tables;
@@ -80,16 +89,11 @@ Result<std::set<std::string>> Nftables::Tables() {
 
 Result<std::uint64_t> Nftables::Packets(const std::string& counter) {
   const std::size_t name = counter.rfind(' ');
-  const std::string table = TRY(RunTerse("list table " + counter.substr(0, name)));
-  const std::size_t begin = table.find("counter" + counter.substr(name) + " {");
-  if (begin == table.npos)
-    return Fail(Code::kNotFound, "nftables: there is no counter {}", counter);
-  std::istringstream words(table.substr(begin, table.find('}', begin) - begin));
-  std::uint64_t packets = 0;
-  for (std::string word; words >> word;) {
-    if (word == "packets") words >> packets;
+  for (const auto& found : TRY(List("counter", "table " + counter.substr(0, name)))) {
+    if (found.value("name", "") == counter.substr(name + 1))
+      return found.value("packets", std::uint64_t{0});
   }
-  return packets;
+  return Fail(Code::kNotFound, "nftables: there is no counter {}", counter);
 }
 
 Result<FilterNotices> FilterNotices::Open() {

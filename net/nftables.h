@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
@@ -23,8 +25,11 @@ class Nftables {
 
   /// Runs `commands` in the syntax of nft(8), all or none, and returns their output.
   Result<std::string> Run(const std::string& commands);
-  /// The same without the elements of sets, which can take a second to read.
-  Result<std::string> RunTerse(const std::string& commands);
+  /// The elements of sets can take a second to read.
+  enum class Elements : std::uint8_t { kOmitted, kIncluded };
+  /// Runs "list `what`", and returns the objects of one `kind`, as libnftables-json(5) has them.
+  Result<std::vector<nlohmann::json>> List(const char* kind, const std::string& what,
+                                           Elements elements = Elements::kOmitted);
   Result<std::set<std::string>> Tables();  ///< each as "FAMILY NAME"
   /// The value of the counter "FAMILY TABLE NAME".
   Result<std::uint64_t> Packets(const std::string& counter);
