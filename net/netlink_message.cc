@@ -7,6 +7,11 @@
 #include <linux/if_link.h>
 #include <linux/ip.h>
 #include <linux/neighbour.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nf_tables_compat.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/xt_CHECKSUM.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
@@ -65,6 +70,10 @@ class Message {
     return *this;
   }
 
+  std::string Bytes() const {
+    const nlmsghdr* const header = nlmsg_hdr(message_.get());
+    return {reinterpret_cast<const char*>(header), header->nlmsg_len};
+  }
   MessageHandle Take() && { return std::move(message_); }
 
  private:
@@ -400,6 +409,23 @@ MessageHandle ToMessage(const Question& question) {
 
 MessageHandle ToMessage(const Change& change) {
   return std::visit([](const auto& one) { return Write(one).Take(); }, change);
+}
+
+std::string ChecksumRuleBatch() {
+  const nfgenmsg header{NFPROTO_IPV4, NFNETLINK_V0, htons(NFNL_SUBSYS_NFTABLES)};
+  Message rule(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_ACK, header);
+  rule.Text(NFTA_RULE_TABLE, "mangle").Text(NFTA_RULE_CHAIN, "fill").Nest(NFTA_RULE_COMPAT, [&] {
+    rule.Integer(NFTA_RULE_COMPAT_PROTO, htonl(IPPROTO_UDP)).Integer(NFTA_RULE_COMPAT_FLAGS, 0U);
+  });
+  const auto target = [&] {
+    rule.Text(NFTA_EXPR_NAME, "target").Nest(NFTA_EXPR_DATA, [&] {
+      rule.Text(NFTA_TARGET_NAME, "CHECKSUM").Integer(NFTA_TARGET_REV, 0U);
+      rule.Integer(NFTA_TARGET_INFO, xt_CHECKSUM_info{XT_CHECKSUM_OP_FILL});
+    });
+  };
+  rule.Nest(NFTA_RULE_EXPRESSIONS, [&] { rule.Nest(NFTA_LIST_ELEM, target); });
+  return Message(NFNL_MSG_BATCH_BEGIN, 0, header).Bytes() + rule.Bytes() +
+         Message(NFNL_MSG_BATCH_END, 0, header).Bytes();
 }
 
 bool IsDone(const Change& change, int error) {

@@ -39,6 +39,9 @@ using Question = std::variant<AllLinks, LinkNamed, LinksOfKind, AllFdbEntries, F
 MessageHandle ToMessage(const Question& question);
 MessageHandle ToMessage(const Change& change);
 
+/// Returns the messages of AddChecksumRule(), which nft's own syntax cannot express.
+std::string ChecksumRuleBatch();
+
 /// Whether the kernel's answer (an errno, or 0) means that the change is in effect.
 bool IsDone(const Change& change, int error);
 
