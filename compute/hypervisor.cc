@@ -408,6 +408,8 @@ Result<FileDescriptor> Hypervisor::ConnectScreen(const InstanceId& id) {
   });
 }
 
+bool Hypervisor::HasStuckCall() const { return link_->HasStuckCall(); }
+
 Result<std::string> Hypervisor::Version() {
   return link_->Call("version query", [](virConnectPtr connection) -> Result<std::string> {
     unsigned long libvirt = 0;

@@ -130,6 +130,8 @@ class Hypervisor {
 
   /// For display: "libvirt 9.0.0, QEMU 7.2.22".
   Result<std::string> Version();
+  /// Whether a call has timed out, and has not returned since.
+  bool HasStuckCall() const;
 
  private:
   const std::shared_ptr<LibvirtLink> link_;  // shared with calls that are stuck

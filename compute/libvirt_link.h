@@ -76,6 +76,8 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   /// `prefix` is that of our domains' names. `patience` is the time limit for one call.
   LibvirtLink(std::string uri, std::string prefix, std::chrono::milliseconds patience);
 
+  bool HasStuckCall() const { return calls_.abandoned() > 0; }
+
   /// Runs `work(connection)`, and repeats it if the connection was broken, most likely by a restart
   /// of libvirtd. So it must be safe to repeat `work`. It must also own everything that it uses,
   /// because it may continue after the timeout. `key` names its subject: while a call is stuck,

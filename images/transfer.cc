@@ -97,7 +97,10 @@ Result<void> Transfer::Attempt() {
                               .connect_timeout = limits_.connect_timeout,
                               .stall_timeout = limits_.stall_timeout,
                               .max_bytes = limits_.max_bytes,
-                              .guard = limits_.guard};
+                              .guard = limits_.guard,
+                              .if_untrusted =
+                                  "; add its CA certificate to /usr/local/share/ca-certificates on "
+                                  "each node, and run update-ca-certificates"};
   const Result<HttpHead> head = client_.Download(
       download, [this](const HttpHead& answer) { return OnHead(answer); },
       [this](std::string_view bytes) { return OnBytes(bytes); }, stop_);
@@ -212,11 +215,6 @@ tl::unexpected<Error> Transfer::Explain(const Error& error, int attempts) const 
   if (received_ > 0 && MayPass(error)) {
     message += total_ > 0 ? fmt::format("; received {} of {} bytes", received_, total_)
                           : fmt::format("; received {} bytes", received_);
-  }
-  if (message.find("is not trusted here") != std::string::npos) {
-    message +=
-        "; add its CA certificate to /usr/local/share/ca-certificates on each node, and run "
-        "update-ca-certificates";
   }
   if (attempts > 1) message += fmt::format(" (attempt {} of {})", attempts, limits_.attempts);
   return tl::unexpected(Error{error.code, std::move(message)});

@@ -15,7 +15,7 @@
 #include <string>
 #include <system_error>
 
-#include "node/base/stream_errors.h"
+#include "node/base/fixed_texts.h"
 #include "node/protocols/socket_stream.h"
 
 namespace sf::net {

@@ -24,9 +24,9 @@
 #include "net/services/ipv6_gateway.h"
 #include "net/services/network_namespace.h"
 #include "node/base/file.h"
+#include "node/base/fixed_texts.h"
 #include "node/base/host_name.h"
 #include "node/base/log.h"
-#include "node/base/stream_errors.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/tcp_port.h"
 

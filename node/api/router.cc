@@ -212,7 +212,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
     refusal.headers.emplace_back("Allow", fmt::format("{}", fmt::join(allowed, ", ")));
     return refusal;
   }
-  return Fail(Code::kNotFound, "path not found");
+  return Because(Reason::kUnknownPath, Fail(Code::kNotFound, "path not found"));
 }
 
 Result<Caller> Router::Identify(Access access, const http::Request& request) const {

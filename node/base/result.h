@@ -38,10 +38,13 @@ enum class Shortage : std::uint8_t;
 struct Error {
   Code code = Code::kInternal;
   std::string message;
-  Reason reason = {};            ///< unset: the general one for `code`
-  std::string field = {};        ///< of the request, if one is at fault: "disk[0].bus"
-  Shortage shortage = {};        ///< whether waiting for a resource can help
-  bool outcome_unknown = false;  ///< The change may have been made, so a retry could repeat it.
+  Reason reason = {};              ///< unset: the general one for `code`
+  std::string field = {};          ///< of the request, if one is at fault: "disk[0].bus"
+  Shortage shortage = {};          ///< whether waiting for a resource can help
+  bool outcome_unknown = false;    ///< The change may have been made, so a retry could repeat it.
+  bool field_missing = false;      ///< The request lacks `field`.
+  std::string other_field = {};    ///< `field` requires or excludes this one.
+  std::string unknown_image = {};  ///< No image has this name.
 };
 
 /// A T or an Error. A class of its own only because tl::expected is not [[nodiscard]].

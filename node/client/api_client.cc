@@ -76,7 +76,9 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
     const Reason reason = body->reason == Reason::kUnset ? ReasonOfStatus(status) : body->reason;
     // The API answers this one with 400, which the original's clients expect.
     const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
-    return tl::unexpected(Error{code, message, reason, body->field, body->shortage});
+    return tl::unexpected(Error{code, message, reason, body->field, body->shortage,
+                                /*outcome_unknown=*/false, body->field_missing, body->other_field,
+                                body->unknown_image});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
     return Fail(Code::kUnavailable, "{} redirects (HTTP {}) to {}; use that as the API URL", url,
@@ -362,7 +364,7 @@ Result<void> ApiClient::LogIn() {
   }
   if (response.head.status != 200) {
     auto refusal = Refusal(settings_.url, response);
-    if (response.head.status == 405 || refusal.value().message == "path not found")
+    if (response.head.status == 405 || refusal.value().reason == Reason::kUnknownPath)
       refusal.value().message =
           fmt::format("{} is not the URL of the API: path not found", settings_.url);
     // For a login, an unknown namespace is the same as a wrong key.

@@ -55,9 +55,10 @@ using Verdict = Finding::Verdict;
 constexpr double kClockTolerance = 2;  // seconds
 
 Finding CheckLibvirt(const Config& config) {
-  const auto version = compute::Hypervisor(config.libvirt_uri, "00000000").Version();
+  compute::Hypervisor hypervisor(config.libvirt_uri, "00000000");
+  const auto version = hypervisor.Version();
   if (version) return {"libvirt", Verdict::kOk, *version, ""};
-  if (version.error().message.find("no answer within") != std::string::npos) {
+  if (hypervisor.HasStuckCall()) {
     return {"libvirt", Verdict::kFailed, version.error().message,
             "libvirtd is slow or hung: try again, then see journalctl -u libvirtd"};
   }

@@ -11,6 +11,7 @@
 
 #include "compute/system_disks.h"
 #include "node/base/file.h"
+#include "node/base/fixed_texts.h"
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
 #include "node/daemon/replica_service.h"

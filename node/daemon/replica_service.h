@@ -16,10 +16,5 @@ inline constexpr const char* kRequiredFlushOption = "--innodb-flush-log-at-trx-c
 
 /// While this file exists, it says what is wrong with the replica on this host.
 inline constexpr const char* kReplicaProblem = "/run/sf-database/problem";
-/// The text of that file while the replica is desynced.
-inline constexpr const char* kDesyncedProblem =
-    "the database is desynced, because its disk is slow";
-/// The text begins like this while the replica cannot start without another one.
-inline constexpr const char* kWaitsForOthers = "the database waits: it has change ";
 
 }  // namespace sf

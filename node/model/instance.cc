@@ -53,7 +53,7 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   InstanceSpec spec;
   static_cast<InstanceSettings&>(spec) = TRY(ReadAnswer<InstanceSettings>(stored));
   for (const char* const key : {"cpus", "memory", "disks"}) {
-    if (!IsGiven(stored, key)) return WrongField(key, "is missing");
+    if (!IsGiven(stored, key)) return MissingField(key);
   }
   if (!TRY(ReadField<std::optional<bool>>(stored, "config_drive")).value_or(true))
     spec.config_drive = ConfigDrive::kNone;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/base/architecture.h"
+#include "node/base/fixed_texts.h"
 #include "node/base/id.h"
 #include "node/base/result.h"
 #include "node/model/hardware.h"
@@ -85,11 +86,11 @@ struct InstanceDisk {
 
 /// The node's record of the agent in the guest. Times are seconds since the epoch, 0 if unknown.
 struct AgentFacts {
-  std::string state = kAgentNoContact;  ///< begins with "ready" if it accepts operations
+  std::string state = kAgentNoContact;
   double start_time = 0;
   double system_boot_time = 0;
 
-  bool ready() const { return state.starts_with("ready"); }
+  bool ready() const { return state.starts_with(kAgentReady); }
   bool operator==(const AgentFacts&) const = default;
 };
 
@@ -165,9 +166,7 @@ struct Instance {
   /// Whether it was restored without a start, and nobody has switched it on since.
   bool has_never_run() const { return spec.created_stopped && power_ons == 0; }
   bool is_unfinished_undo() const { return !was_built() && !disks_from.empty(); }
-  /// An error_message with this beginning is no failure: the node keeps trying, and then clears it.
-  static constexpr const char* kNoProgress = "no progress on node ";
-  bool makes_no_progress() const { return error_message.starts_with(kNoProgress); }
+  bool makes_no_progress() const { return error_message.starts_with(kNoProgressOnNode); }
 };
 
 /// The first instance in its row of replacements. Named snapshots belong to that row.

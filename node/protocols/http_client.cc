@@ -215,6 +215,7 @@ struct HttpClient::Implementation : CurlHandle {
         cause = fmt::format("the transfer stalled below {} bytes per second, or took over {} s",
                             kStallSpeed, download->timeout.count());
       }
+      if (code == CURLE_PEER_FAILED_VERIFICATION && download) cause += download->if_untrusted;
       return Fail(ToCode(code), "{} {}: {}", method, WithoutCredentials(url), cause);
     }
     exchange.GiveHead();  // The answer may have no body.

@@ -84,6 +84,7 @@ struct HttpDownload {
   /// Called before each connection, with the exact address of that connection, and before each
   /// request. An error ends the download, unless the host has other addresses.
   HttpGuard guard = {};
+  std::string if_untrusted = {};  ///< is appended to the error about an untrusted certificate
 };
 
 /// Decodes the valid %-escapes in `text`, and leaves invalid ones as they are.

@@ -60,7 +60,7 @@ std::string MessageFor(const Instance& instance,
   }
   for (const std::string& key : keys) {
     if (const auto found = stalled.find(key); found != stalled.end())
-      return fmt::format("{}{}: {}", Instance::kNoProgress, instance.node, found->second);
+      return fmt::format("{}{}: {}", kNoProgressOnNode, instance.node, found->second);
   }
   return other;
 }

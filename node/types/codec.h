@@ -92,7 +92,7 @@ struct FieldReader {
                  ? Read(rules.null_means, member, name, rules, source)
                  : Read(*given, member, name, rules, source);
     } else if (rules.required && source == Source::kRequest) {
-      done = WrongField(name, "is missing");
+      done = MissingField(name);
     }
   }
 };

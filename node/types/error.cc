@@ -2,6 +2,7 @@
 #include "node/types/error.h"
 
 #include <nlohmann/json.hpp>
+#include "node/base/fixed_texts.h"
 #include "node/types/codec.h"
 
 namespace sf {
@@ -29,7 +30,24 @@ Reason ReasonOfStatus(int status) {
 
 nlohmann::json ErrorBody(int status, const Error& error) {
   const Reason reason = error.reason == Reason::kUnset ? ReasonOfStatus(status) : error.reason;
-  return ToApi(ErrorView{error.message, status, reason, error.field, error.shortage});
+  std::string message = error.message;
+  if (status == 404 && message.find(kNotFoundText) == std::string::npos)
+    message = fmt::format("{}: {}", kNotFoundText, message);
+  return ToApi(ErrorView{message, status, reason, error.field, error.shortage, error.field_missing,
+                         error.other_field, error.unknown_image});
+}
+
+tl::unexpected<Error> MissingField(const std::string& field, std::string_view more) {
+  auto failure = WrongField(field, "is missing{}", more);
+  failure.value().field_missing = true;
+  return failure;
+}
+
+tl::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
+                                const std::string& other, std::string_view more) {
+  auto failure = WrongField(field, "{} {}{}", relation, other, more);
+  failure.value().other_field = other;
+  return failure;
 }
 
 tl::unexpected<Error> Blame(const std::string& field, Error cause) {

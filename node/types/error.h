@@ -46,6 +46,7 @@ enum class Reason : std::uint8_t {
   kMustReplace,
   kLocked,
   kDeviceBusy,
+  kUnknownPath,
 };
 
 constexpr auto NamesOf(Reason /*any*/) {
@@ -71,7 +72,8 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kUpgradeNeeded, "upgrade_needed"},
                                        {Reason::kMustReplace, "must_replace"},
                                        {Reason::kLocked, "locked"},
-                                       {Reason::kDeviceBusy, "device_busy"}});
+                                       {Reason::kDeviceBusy, "device_busy"},
+                                       {Reason::kUnknownPath, "unknown_path"}});
 }
 
 /// Names what a request lacks only because others hold it now.
@@ -106,6 +108,9 @@ struct ErrorView {
   Reason reason = Reason::kUnset;
   std::string field = {};
   Shortage shortage = Shortage::kUnset;
+  bool field_missing = false;
+  std::string other_field = {};
+  std::string unknown_image = {};
 };
 
 void ListApiFields(ErrorView& view, auto field) {
@@ -117,6 +122,12 @@ void ListApiFields(ErrorView& view, auto field) {
   field("field", view.field,
         {.about = "The request field that caused the error, such as disk[0].bus",
          .omitted_if_unset = true});
+  field("field_missing", view.field_missing,
+        {.about = "Whether the request lacks that field", .omitted_if_unset = true});
+  field("other_field", view.other_field,
+        {.about = "A field that it requires or excludes", .omitted_if_unset = true});
+  field("unknown_image", view.unknown_image,
+        {.about = "The name of an image that was not found", .omitted_if_unset = true});
   field("shortage", view.shortage,
         {.about = "The resource that is currently exhausted, so that a retry may succeed; "
                   "permanent if waiting cannot help",
@@ -153,6 +164,12 @@ tl::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Ar
   return InField(field, Fail(Code::kInvalid, "{} {}", field,
                              fmt::format(format, std::forward<Args>(args)...)));
 }
+
+/// Returns "`field` is missing", followed by `more`.
+tl::unexpected<Error> MissingField(const std::string& field, std::string_view more = "");
+/// Returns "`field` `relation` `other`", followed by `more`.
+tl::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
+                                const std::string& other, std::string_view more = "");
 
 /// Returns `cause` as the fault of `field`. Its message becomes "field: message".
 tl::unexpected<Error> Blame(const std::string& field, Error cause);

@@ -118,6 +118,13 @@ void ListApiFields(ResourcesExtra& view, auto field) {
   field("disk_gb_used", view.disk_gb_used, {});
 }
 
+/// This is EventView::extra if the node has found a problem that the owner should fix.
+struct WarningExtra {
+  std::string warning = {};
+};
+
+void ListApiFields(WarningExtra& view, auto field) { field("warning", view.warning, {}); }
+
 /// This is EventView::extra if guests have asked for names that their network may not reach.
 struct RefusalExtra {
   std::vector<std::string> refused_names = {};

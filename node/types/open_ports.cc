@@ -59,9 +59,9 @@ json ShowOpenPorts(const AdmittedPorts& ports) {
 }
 
 tl::unexpected<Error> PortsAreMissing(const std::string& field) {
-  return WrongField(field,
-                    "is missing: a new floating address needs the ports to open, like 22,443, or "
-                    "all for every port");
+  return MissingField(field,
+                      ": a new floating address needs the ports to open, like 22,443, or "
+                      "all for every port");
 }
 
 }  // namespace sf

@@ -46,8 +46,8 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
   // The local socket needs no token. Its clients log in to learn the nodes.
   if (call.request.from_root && request.key.empty())
     return Welcome(api, call, {"none", Auth::kTokenLifetime, Caller::System()});
-  if (request.name_space.empty()) return WrongField("namespace", "is missing");
-  if (request.key.empty()) return WrongField("key", "is missing");
+  if (request.name_space.empty()) return MissingField("namespace");
+  if (request.key.empty()) return MissingField("key");
   const NamespaceId name_space(request.name_space);
   const std::string& source = call.request.remote_address;
   const std::chrono::seconds lifetime =

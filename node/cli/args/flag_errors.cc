@@ -29,34 +29,22 @@ std::optional<std::string> FlagFor(const Verb& verb, std::string_view field) {
   return found->Key();
 }
 
-/// Handles the second field in "A requires B" and "A cannot be combined with B".
-std::string WithSecondFlag(const Verb& verb, std::string predicate) {
-  for (const std::string_view phrase : {" requires ", " cannot be combined with "}) {
-    if (!predicate.starts_with(phrase)) continue;
-    const std::string field = predicate.substr(phrase.size(), predicate.find(':') - phrase.size());
-    if (const auto flag = FlagFor(verb, field))
-      predicate.replace(phrase.size(), field.size(), "--" + *flag);
-  }
-  return predicate;
-}
-
 }  // namespace
 
 Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error) {
   if (error.field.empty() || !error.message.starts_with(error.field + " ")) return error;
-  const std::string predicate = error.message.substr(error.field.size());
   const auto flag = FlagFor(verb, error.field);
-  if (flag && (given.contains(*flag) || predicate.starts_with(" is missing")))
-    error.message = "--" + *flag + WithSecondFlag(verb, predicate);
+  if (!flag || !(given.contains(*flag) || error.field_missing)) return error;
+  std::string rest = error.message.substr(error.field.size());
+  const auto other = error.other_field.empty() ? std::nullopt : FlagFor(verb, error.other_field);
+  if (const std::size_t at = rest.find(error.other_field); other && at != std::string::npos)
+    rest.replace(at, error.other_field.size(), "--" + *other);
+  error.message = "--" + *flag + rest;
   return error;
 }
 
 Error SuggestingLocalImage(Error error) {
-  constexpr std::string_view kBefore = "image '";
-  const std::size_t begin = error.message.find(kBefore);
-  const std::size_t end = error.message.find("' not found", begin);
-  if (end == std::string::npos) return error;
-  const std::string name = error.message.substr(0, end).substr(begin + kBefore.size());
+  const std::string& name = error.unknown_image;
   if (std::error_code ignored; std::filesystem::is_regular_file(name, ignored))
     error.message = fmt::format("image '{0}' not found; for the local file, write ./{0}", name);
   return error;

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/fixed_texts.h"
 #include "node/base/reference.h"
-#include "node/base/stream_errors.h"
 #include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"

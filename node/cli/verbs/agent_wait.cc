@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/fixed_texts.h"
 #include "node/base/json_text.h"
 #include "node/base/reference.h"
 #include "node/cli/output/boot_verdict.h"
@@ -67,7 +68,7 @@ class QueueCheck {
   /// An agent may be silent because its guest boots. Otherwise it gets the client's patience.
   Result<void> CheckCanBegin(const InstanceView& instance, Elapsed waited) {
     const bool has_booted = instance.login && instance.login->boot == BootState::kComplete;
-    if (!has_booted || instance.agent_state.starts_with("ready")) alive_ = waited;
+    if (!has_booted || instance.agent_state.starts_with(kAgentReady)) alive_ = waited;
     std::string why = ExplainBoot(instance);
     if (waited - alive_ > client_.patience()) why = "it is " + instance.agent_state;
     if (instance.power_state == PowerState::kOff || instance.power_state == PowerState::kPaused)

@@ -214,13 +214,13 @@ bool MayBeOnLan(ApiClient& client, const InstanceView& instance) {
 /// On a LAN, only the instance's node learns that an image is a CD, or that another host has the
 /// address.
 Result<void> AwaitCreationAndWarn(ApiClient& client, std::string& answer) {
-  constexpr std::string_view kPrefix = "warning: ";
   TRY(AwaitCreation(client, answer));
   const auto instance = TRY(ParseAnswer<InstanceView>(answer));
   if (instance.state != InstanceState::kCreated || !MayBeOnLan(client, instance)) return {};
   const auto events = client.Call(endpoints::kListInstanceEvents, {instance.uuid});
   for (const EventView& event : events.value_or(std::vector<EventView>())) {
-    if (event.message.starts_with(kPrefix)) client.WarnOnce(event.message.substr(kPrefix.size()));
+    const auto extra = ReadAnswer<WarningExtra>(event.extra);
+    if (extra && !extra->warning.empty()) client.WarnOnce(extra->warning);
   }
   return {};
 }

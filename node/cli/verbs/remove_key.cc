@@ -6,6 +6,7 @@
 #include <sstream>
 #include <string>
 
+#include "node/base/fixed_texts.h"
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/cli/output/boot_verdict.h"
@@ -62,7 +63,7 @@ Result<std::string> RequestRemoval(ApiClient& client, const std::string& ref,
       const InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {ref}));
       if (waited >= client.patience() || !MayGetAgent(instance)) return true;
       progress.Show(instance.name, "waiting for its agent");
-      return instance.agent_state.starts_with("ready") && TRY(ask());
+      return instance.agent_state.starts_with(kAgentReady) && TRY(ask());
     }));
   }
   if (operation) return *operation;

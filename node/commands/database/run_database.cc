@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "node/base/file.h"
+#include "node/base/fixed_texts.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
 #include "node/base/text.h"

@@ -32,7 +32,7 @@ Result<std::optional<std::int64_t>> EndOfKey(const KeyRights& rights) {
   const std::int64_t now = EpochNow();
   if (rights.expiry.is_null())
     return rights.expires_in ? std::optional(now + *rights.expires_in) : std::nullopt;
-  if (rights.expires_in) return WrongField("expiry", "cannot be combined with expires_in");
+  if (rights.expires_in) return WrongPair("expiry", "cannot be combined with", "expires_in");
   if (!rights.expiry.is_number())
     return WrongField("expiry", "is not a number of seconds since 1970");
   const double end = std::floor(rights.expiry.get<double>());

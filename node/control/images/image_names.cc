@@ -306,8 +306,11 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
     const NamespaceId owner(image.name_space.value_or(""));
     if (Means(text, owner, image)) return image;
   }
-  return Fail(Code::kNotFound, "image '{:.200}' not found{}", text,
-              NearNames(images, text.substr(0, 200)));
+  const std::string name = text.substr(0, 200);
+  auto failure =
+      Fail(Code::kNotFound, "image '{:.200}' not found{}", text, NearNames(images, name));
+  failure.value().unknown_image = name;
+  return failure;
 }
 
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,

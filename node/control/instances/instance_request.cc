@@ -52,9 +52,9 @@ Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
 }
 
 Result<void> CheckFirmware(const InstanceSettings& settings) {
-  if (settings.secure_boot && !settings.uefi) return WrongField("secure_boot", "requires uefi");
+  if (settings.secure_boot && !settings.uefi) return WrongPair("secure_boot", "requires", "uefi");
   if (!settings.nvram_template) return {};
-  if (!settings.uefi) return WrongField("nvram_template", "requires uefi");
+  if (!settings.uefi) return WrongPair("nvram_template", "requires", "uefi");
   const auto ref = images::ParseImageRef(*settings.nvram_template);
   if (!ref) return Blame("nvram_template", {Code::kInvalid, ref.error().message});
   const auto* const image = std::get_if<images::StoredImage>(&*ref);
@@ -110,10 +110,10 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
 /// Only the short form has defaults for these fields.
 Result<void> CheckHasSize(const json& long_form) {
   if (!IsGiven(long_form, "disk") && (!IsGiven(long_form, "cpus") || !IsGiven(long_form, "memory")))
-    return WrongField("image", "is missing; specify one, or specify cpus, memory and disk");
+    return MissingField("image", "; specify one, or specify cpus, memory and disk");
   for (const char* const field : {"cpus", "memory", "disk"}) {
     if (!IsGiven(long_form, field))
-      return WrongField(field, "is missing; it is required unless you specify an image");
+      return MissingField(field, "; it is required unless you specify an image");
   }
   return {};
 }
@@ -138,8 +138,9 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
     return WrongField(where + ".model", "{:.40} is not a known model", spec.model);
   if (spec.floating && !spec.with_address)
     return WrongField(where + ".float", "requires an interface with an address");
-  if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "requires float");
-  if (spec.floating_from && !spec.floating) return WrongField(where + ".from", "requires float");
+  if (spec.open_ports && !spec.floating)
+    return WrongPair(where + ".open_ports", "requires", "float");
+  if (spec.floating_from && !spec.floating) return WrongPair(where + ".from", "requires", "float");
   return spec;
 }
 

@@ -71,7 +71,8 @@ Result<void> CheckFitsLan(const json& body, const Network& network) {
         {"provide_dns", network.provide_dns, "guests use the LAN's name server"},
         {"isolated", network.isolated, "guests share the LAN with other hosts"},
         {"ipv6", asks("ipv6"), "IPv6 comes from the LAN's router"}}) {
-    if (is_asked) return WrongField(field, "cannot be combined with bridge: {}", why);
+    if (is_asked)
+      return WrongPair(field, "cannot be combined with", "bridge", fmt::format(": {}", why));
   }
   return {};
 }
@@ -90,9 +91,8 @@ Result<Lan> ParseLan(const NetworkSettings& request, const Netblock& block) {
   if (block == Netblock())
     return WrongField("netblock", "must be the LAN's subnet, like 192.168.1.0/24");
   if (!request.range)
-    return WrongField(
-        "range",
-        "is missing: specify addresses that are not assigned to any other host on the LAN");
+    return MissingField("range",
+                        ": specify addresses that are not assigned to any other host on the LAN");
   const auto range = AddressRange::Parse(*request.range);
   if (!range) return Blame("range", range.error());
   lan.range = *range;
@@ -125,8 +125,7 @@ Result<void> ReadLanFields(const json& body, const NetworkSettings& request, Net
     network.lan = TRY(ParseLan(request, network.netblock));
     network.provide_dhcp = network.provide_nat = false;
   } else if (request.range || request.router || request.dns_server) {
-    return WrongField("bridge",
-                      "is missing: only a network on a LAN has range, router and dns_server");
+    return MissingField("bridge", ": only a network on a LAN has range, router and dns_server");
   }
   return {};
 }
@@ -162,15 +161,18 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   network.isolated = request.isolated.value_or(false);
   TRY(ReadLanFields(body, request, network));
   if (network.isolated && network.any_address)
-    return WrongField("isolated",
-                      "cannot be combined with any_address: a guest could pose as its neighbour");
+    return WrongPair("isolated", "cannot be combined with", "any_address",
+                     ": a guest could pose as its neighbour");
   if (!network.reach.empty() && !network.provide_nat) {
-    return WrongField("reach", "requires provide_nat: without NAT, guests have no outside access");
+    return WrongPair("reach", "requires", "provide_nat",
+                     ": without NAT, guests have no outside access");
   }
   if (request.ipv6 && !request.provide_dhcp)
-    return WrongField("ipv6", "requires provide_dhcp: guests get their IPv6 addresses by DHCP");
+    return WrongPair("ipv6", "requires", "provide_dhcp",
+                     ": guests get their IPv6 addresses by DHCP");
   if (request.ipv6 && request.any_address)
-    return WrongField("ipv6", "cannot be combined with any_address: any guest could be the router");
+    return WrongPair("ipv6", "cannot be combined with", "any_address",
+                     ": any guest could be the router");
   if (request.ipv6) network.netblock6.emplace();
   TRY(CheckAllMetadata(request.metadata, CheckMetadata));
   network.metadata = request.metadata;

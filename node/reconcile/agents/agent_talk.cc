@@ -126,7 +126,7 @@ void AgentTalk::HearSystem(const json& packet) {
   const auto result = packet.find("result");
   const std::string* const message = Text(packet, "message");
   if (result != packet.end() && *result == true) {
-    facts_.state = "ready";
+    facts_.state = kAgentReady;
   } else if (message != nullptr && *message == "degraded") {
     facts_.state = kAgentDegraded;
   } else {

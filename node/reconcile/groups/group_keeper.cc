@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "node/base/fixed_texts.h"
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
-#include "node/base/stream_errors.h"
 #include "node/types/error.h"
 
 namespace sf::reconcile {

@@ -25,6 +25,8 @@
 #include "node/model/network_advice.h"
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/instances/nvram.h"
+#include "node/types/codec.h"
+#include "node/types/event.h"
 #include "node/types/side_channels.h"
 
 namespace sf::reconcile {
@@ -175,7 +177,8 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
     if (warning.empty()) continue;
     TRY(store_.events.Add({.object_type = "instance",
                            .object = instance.uuid.value,
-                           .message = "warning: " + warning}));
+                           .message = "warning: " + warning,
+                           .extra = ToApi(WarningExtra{warning})}));
   }
   if (!instance.power_wanted) {
     const compute::DomainSpec domain = TRY(ToDomainSpec(instance, nics));

@@ -10,6 +10,8 @@
 #include "net/lan_bridges.h"
 #include "net/netlink.h"
 #include "node/base/log.h"
+#include "node/types/codec.h"
+#include "node/types/event.h"
 
 namespace sf::reconcile {
 namespace {
@@ -102,10 +104,12 @@ Result<void> LanWatch::Probe(const std::string& bridge, const Uses& uses) {
     const auto other = std::ranges::find_if(
         macs, [&own = use.mac](const net::Mac& mac) { return MacText(mac) != own; });
     if (other == macs.end()) continue;
-    event.message = fmt::format(
-        "warning: another host on the LAN ({}) already uses {}; move that host, or change the "
+    const std::string warning = fmt::format(
+        "another host on the LAN ({}) already uses {}; move that host, or change the "
         "network's range",
         MacText(*other), ToString(use.address));
+    event.message = "warning: " + warning;
+    event.extra = ToApi(WarningExtra{warning});
     TRY(events_.Add(event));
   }
   return {};

@@ -123,7 +123,7 @@ auto PlannedFrom(const std::vector<Instance>& members) {
 /// ORDER BY would lock all of them. Others lock members for moments, such as who makes the next
 /// one. Only the agent of the config drive is sure to report the end of a boot, so only its word
 /// holds a member back.
-Result<std::vector<Row>> LockReady(Session& session, const Group& group, const char* agent) {
+Result<std::vector<Row>> LockReady(Session& session, const Group& group, const std::string& agent) {
   constexpr int kTries = 50;
   constexpr std::chrono::milliseconds kMoment{10};
   const std::string ready =
@@ -400,7 +400,8 @@ Result<void> GroupStore::SetComplete(const Group& group) {
 
 Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
-    const auto rows = TRY(LockReady(session, group, as.command_line.empty() ? "%" : "ready%"));
+    const std::string agent_state(as.command_line.empty() ? "" : kAgentReady);
+    const auto rows = TRY(LockReady(session, group, agent_state + "%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(session.Execute(

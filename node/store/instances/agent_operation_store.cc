@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/base/fixed_texts.h"
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
@@ -69,7 +70,7 @@ Result<NamespaceId> LockReadyInstance(Session& session, const InstanceId& instan
   const auto rows = TRY(session.Query(
       "SELECT state, agent_state, namespace FROM instances WHERE uuid = ? FOR UPDATE", instance));
   if (rows.empty()) return Fail(Code::kNotFound, "instance {} not found", instance);
-  if (rows[0].Text(0) != "created" || !rows[0].Text(1).starts_with("ready")) {
+  if (rows[0].Text(0) != "created" || !rows[0].Text(1).starts_with(kAgentReady)) {
     return Fail(Code::kInvalid, "instance {} is {}, and its agent {}", instance, rows[0].Text(0),
                 rows[0].Text(1));
   }

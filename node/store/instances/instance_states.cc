@@ -31,7 +31,7 @@ const TransitionRule& RuleOf(Transition transition) {
       " power_state = 'off', waits_for_node = '', group_uuid = IF(group_uuid <> ''"
       " AND CAST(SUBSTRING_INDEX(name, '-', -1) AS SIGNED) <= (SELECT g.keep FROM"
       " instance_groups g WHERE g.uuid = group_uuid), group_uuid, '')",
-      Instance::kNoProgress);
+      kNoProgressOnNode);
   static const std::map<Transition, TransitionRule> rules = {
       {Transition::kClaim, {{kInitial, kCreating}, kCreating}},
       {Transition::kBuilt,

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string_view>
+
+// Programs that we cannot change match these texts, so they keep their wording. Any other message
+// may be reworded: give a program a reason or a field to read.
+namespace sf {
+
+// The clients of the original match these.
+
+/// Each 404 contains it.
+inline constexpr std::string_view kNotFoundText = "not found";
+/// `agent_state` begins with it if the agent accepts operations.
+inline constexpr std::string_view kAgentReady = "ready";
+
+// Release 0.6.0 writes and reads these in rows, streams and files that have no other field.
+
+/// An `error_message` with this beginning is no failure: the node keeps trying, and then clears it.
+inline constexpr std::string_view kNoProgressOnNode = "no progress on node ";
+/// A stream to a guest ends with this text.
+inline constexpr std::string_view kNoWayToLan =
+    "the network node has neither the LAN's bridge nor a route to it";
+/// The text of kReplicaProblem while the replica is desynced.
+inline constexpr const char* kDesyncedProblem =
+    "the database is desynced, because its disk is slow";
+/// It begins like this while the replica cannot start without another one.
+inline constexpr const char* kWaitsForOthers = "the database waits: it has change ";
+
+}  // namespace sf
