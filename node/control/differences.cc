@@ -118,8 +118,9 @@ void CompareInterfaces(const std::vector<InterfaceSpec>& is,
     if (wanted[i].open_ports)
       NoteDifference(differences, {"open_ports", open(is[i]), open(wanted[i]), true});
     if (const auto& from = wanted[i].floating_from) {
-      NoteDifference(differences, {"from", SourcesInWords(is[i].floating_from.value_or(Sources())),
-                                   SourcesInWords(*from), true});
+      NoteDifference(differences,
+                     {"from", SourcesInWords(is[i].floating_from.value_or(Sources::All())),
+                      SourcesInWords(*from), true});
     }
   }
 }

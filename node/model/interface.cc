@@ -24,7 +24,7 @@ std::optional<Sources> SourcesOf(const std::vector<Interface>& interfaces, const
 
 PublishedPort PortSpec::InPlaceOf(const std::vector<PublishedPort>& present) const {
   const auto old = std::ranges::find(present, port, &PublishedPort::port);
-  return {port, to, is_public, from.value_or(old == present.end() ? Sources() : old->from),
+  return {port, to, is_public, from.value_or(old == present.end() ? Sources::All() : old->from),
           protocol};
 }
 
@@ -45,7 +45,7 @@ Result<PublishedPort> PortSpec::AddedTo(const std::vector<PublishedPort>& presen
 
 PortSpec SpecOf(const PublishedPort& port) {
   return {port.port, port.to, port.is_public,
-          port.from.empty() ? std::nullopt : std::optional(port.from), port.protocol};
+          port.from.is_all() ? std::nullopt : std::optional(port.from), port.protocol};
 }
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
@@ -63,7 +63,7 @@ InterfaceSpec SpecOf(const Interface& interface) {
                      .model = interface.model,
                      .floating = !interface.floating.empty()};
   if (!interface.open_ports.empty()) spec.open_ports = interface.open_ports;
-  if (!interface.floating_from.empty()) spec.floating_from = interface.floating_from;
+  if (!interface.floating_from.is_all()) spec.floating_from = interface.floating_from;
   for (const PublishedPort& port : interface.published) spec.published.push_back(SpecOf(port));
   return spec;
 }

@@ -74,7 +74,7 @@ struct Interface {
   std::vector<PublishedPort> published = {};
   AdmittedPorts open_ports = {};               ///< of its floating address; empty: all
   std::optional<Ipv6Netblock> netblock6 = {};  ///< of its network
-  Sources floating_from = {};
+  Sources floating_from = Sources::All();
 };
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface);

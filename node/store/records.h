@@ -66,7 +66,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("port", port.port);
   field("to", port.to);
   field("public", port.is_public);
-  field("from", port.from);
+  field("from", port.from.encoded());
   field("protocol", port.protocol);
 }
 
@@ -86,7 +86,7 @@ void ListFields(Interface& nic, auto field) {
   field("open_ports", nic.open_ports);
   field("netblock6", nic.netblock6,
         "(SELECT w.netblock6 FROM networks w WHERE w.uuid = f.network_uuid)");
-  field("floating_from", nic.floating_from);
+  field("floating_from", nic.floating_from.encoded());
 }
 
 void ListFields(InstanceDisk& disk, auto field) {

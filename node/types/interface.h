@@ -78,7 +78,7 @@ struct PublishedPort {
   int port = 0;
   int to = 0;
   bool is_public = false;
-  Sources from = {};
+  Sources from = Sources::All();
   Protocol protocol = Protocol::kBoth;
 
   bool operator==(const PublishedPort&) const = default;
@@ -89,7 +89,8 @@ void ListApiFields(PublishedPort& port, auto field) {
   field("to", port.to, {.about = "The port on the instance"});
   field("public", port.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
-  field("from", port.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
+  field("from", port.from.encoded(),
+        {.about = "Only these netblocks may connect", .omitted_if_unset = true});
   field("protocol", port.protocol, {.about = "Absent for both", .omitted_if_unset = true});
 }
 
@@ -160,7 +161,7 @@ struct InterfaceView {
   std::string model;
   std::optional<std::string> floating;
   nlohmann::json open_ports;
-  Sources from = {};
+  Sources from = Sources::All();
   std::vector<PublishedPort> published;
   InterfaceState state = InterfaceState::kInitial;
   nlohmann::json metadata = nlohmann::json::object();
@@ -180,7 +181,7 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("open_ports", nic.open_ports,
         {.about = "The open ports of the floating address, like 22 or 53/udp; null: all"},
         DescribedAs<std::optional<OpenPortList>>());
-  field("from", nic.from,
+  field("from", nic.from.encoded(),
         {.about = "Only these netblocks may connect to the floating address",
          .omitted_if_unset = true});
   field("published", nic.published, {});

@@ -59,7 +59,7 @@ struct PortView {
   int to = 0;
   bool is_public = false;
   std::optional<std::vector<PublicAddress>> public_addresses = {};
-  Sources from = {};
+  Sources from = Sources::All();
   Protocol protocol = Protocol::kBoth;
 };
 
@@ -70,7 +70,8 @@ void ListApiFields(PortView& view, auto field) {
   field("public", view.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
   field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
-  field("from", view.from, {.about = "Only these netblocks may connect", .omitted_if_unset = true});
+  field("from", view.from.encoded(),
+        {.about = "Only these netblocks may connect", .omitted_if_unset = true});
   field("protocol", view.protocol, {.about = "Absent for both", .omitted_if_unset = true});
 }
 

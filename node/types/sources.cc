@@ -48,7 +48,7 @@ Result<std::optional<Sources>> ParseSources(const json& given, const std::string
   if (!std::ranges::all_of(texts, &json::is_string))
     return WrongField(field, "must be a list of addresses and netblocks, or all");
   const std::vector<std::string> words = WordsOf(texts);
-  if (words == std::vector<std::string>{kAll}) return Sources();
+  if (words == std::vector<std::string>{kAll}) return Sources::All();
   // A script with an unset variable must not open the port.
   if (words.empty()) return WrongField(field, "is empty; to admit anybody, specify all");
   if (words.size() > kMaxSources)
@@ -57,11 +57,11 @@ Result<std::optional<Sources>> ParseSources(const json& given, const std::string
     if (const auto valid = CheckIsSource(word); !valid)
       return WrongField(field, "has an invalid entry: {:.200}", valid.error().message);
   }
-  return TRY(ParseReach(words));  // It spells and orders netblocks in the same way.
+  return Sources::Only(TRY(ParseReach(words)));  // It spells and orders netblocks in the same way.
 }
 
 std::string SourcesInWords(const Sources& sources) {
-  return sources.empty() ? kAll : fmt::to_string(fmt::join(sources, ", "));
+  return sources.is_all() ? kAll : fmt::to_string(fmt::join(sources.netblocks(), ", "));
 }
 
 }  // namespace sf

@@ -20,7 +20,9 @@ namespace {
 
 using nlohmann::json;
 
-json RequestFor(const Sources& sources) { return sources.empty() ? json() : json(sources); }
+json RequestFor(const Sources& sources) {
+  return sources.is_all() ? json() : json(sources.netblocks());
+}
 
 PortCreate RequestFor(const PublishedPort& port) {
   return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public,

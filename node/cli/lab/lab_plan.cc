@@ -210,7 +210,7 @@ Result<void> CheckNoMoveLiftsSources(const Document& file, const LabObjects& pre
                                      const std::vector<LabStep>& steps) {
   for (const LabStep& giver : steps) {
     for (const PublishedPort& port : PresentPortsOf(giver, present)) {
-      if (!port.from.empty() &&
+      if (!port.from.is_all() &&
           std::ranges::count(WantedPortsOf(giver), port.port, &PortCreate::port) == 0)
         TRY(CheckTakerNamesSources(file, present, steps, giver, port));
     }

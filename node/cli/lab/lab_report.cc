@@ -257,7 +257,7 @@ void AddPorts(const std::string& address, const std::vector<PublishedPort>& port
     const std::string target = fmt::format("port {}{}", to, SuffixOf(protocol));
     facts.push_back(is_public ? fmt::format("{} at port {} of every node", target, port)
                               : fmt::format("{} at {}:{}", target, address, port));
-    if (!from.empty()) facts.back() += " from " + Joined(from, " ");
+    if (!from.is_all()) facts.back() += " from " + Joined(from.netblocks(), " ");
   }
 }
 

@@ -274,7 +274,7 @@ std::string AdmittedAt(const InterfaceView& nic) {
   return fmt::format(
       "{} from {}",
       ports.empty() ? "all ports" : (ports.size() == 1 ? "port " : "ports ") + Plain(ports),
-      nic.from.empty() ? "anybody" : Plain(nic.from));
+      nic.from.is_all() ? "anybody" : Plain(nic.from.netblocks()));
 }
 
 std::string BytesInWords(double bytes) {

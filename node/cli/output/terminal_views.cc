@@ -67,7 +67,7 @@ Tags FirstTagsOf(const InstanceView& instance) {
 }
 
 std::string OnlyFrom(const Sources& sources) {
-  return sources.empty() ? "" : fmt::format(" (only from {})", SourcesInWords(sources));
+  return sources.is_all() ? "" : fmt::format(" (only from {})", SourcesInWords(sources));
 }
 
 Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePortView>& ports) {

@@ -61,7 +61,7 @@ std::string NameOf(const Instance& instance) {
 }
 
 std::string FlagFor(const Sources& from) {
-  return from.empty() ? "" : fmt::format(" --from {}", fmt::join(from, ","));
+  return from.is_all() ? "" : fmt::format(" --from {}", fmt::join(from.netblocks(), ","));
 }
 
 std::string CommandToPublish(const Instance& instance, const Interface& nic,
@@ -76,7 +76,7 @@ std::string CommandToPublish(const Instance& instance, const Interface& nic,
 std::string CommandToFloat(const Instance& instance, const Interface& nic,
                            const Interface& before) {
   std::string ports = ToString(before.open_ports, ",");
-  if (ports.empty()) ports = before.floating_from.empty() ? "all" : "PORTS";
+  if (ports.empty()) ports = before.floating_from.is_all() ? "all" : "PORTS";
   return fmt::format("sf {} --ports {}{}",
                      instance.interfaces.size() > 1 ? "interface float " + nic.uuid.value
                                                     : "instance float " + NameOf(instance),

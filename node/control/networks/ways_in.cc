@@ -26,21 +26,22 @@ void WarnOfFloatingSources(const Context& context, const Sources& sources,
   const auto floating = rows->networks.find(kFloatingNetwork);
   if (floating == rows->networks.end()) return;
   const Netblock& pool = floating->second->netblock;
-  const auto overlapping = std::ranges::find_if(sources, [&pool](const std::string& source) {
-    const auto block = Netblock::Parse(source);
-    return block && block->Overlaps(pool);
-  });
-  if (overlapping == sources.end()) return;
+  const auto overlapping =
+      std::ranges::find_if(sources.netblocks(), [&pool](const std::string& source) {
+        const auto block = Netblock::Parse(source);
+        return block && block->Overlaps(pool);
+      });
+  if (overlapping == sources.netblocks().end()) return;
   WarnOnce(fmt::format("the source {} overlaps the floating network {}, so it may admit guests of "
                        "other namespaces",
                        *overlapping, ToString(pool)),
            warnings);
 }
 
-bool IsRestricted(const std::optional<Sources>& from) { return from && !from->empty(); }
+bool IsRestricted(const std::optional<Sources>& from) { return from && !from->is_all(); }
 
 bool AdmitsAnybody(const std::optional<Sources>& from) {
-  return !IsRestricted(from) || std::ranges::count(*from, "0.0.0.0/0") > 0;
+  return !IsRestricted(from) || std::ranges::count(from->netblocks(), "0.0.0.0/0") > 0;
 }
 
 AdmittedPorts OpenPortsOf(const InterfaceSpec& nic) {
@@ -194,9 +195,9 @@ void WarnOfSources(const Context& context, const Interfaces& interfaces,
                    std::vector<std::string>& warnings) {
   for (const int port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);
   for (const InterfaceSpec& nic : interfaces) {
-    WarnOfFloatingSources(context, nic.floating_from.value_or(Sources()), warnings);
+    WarnOfFloatingSources(context, nic.floating_from.value_or(Sources::All()), warnings);
     for (const PortSpec& port : nic.published) {
-      WarnOfFloatingSources(context, port.from.value_or(Sources()), warnings);
+      WarnOfFloatingSources(context, port.from.value_or(Sources::All()), warnings);
       if (IsRestricted(port.from)) WarnOfOpenTwin(port, interfaces, warnings);
     }
   }

@@ -37,9 +37,9 @@ void DescribeReach(const Network& network, net::WantedNetwork& wanted) {
 
 /// An entry that cannot be read admits nobody.
 std::optional<net::SourceList> DescribeSources(const Sources& sources) {
-  if (sources.empty()) return std::nullopt;
+  if (sources.is_all()) return std::nullopt;
   net::SourceList list;
-  for (const std::string& entry : sources) {
+  for (const std::string& entry : sources.netblocks()) {
     if (const auto block = Netblock::Parse(entry)) list.ipv4.push_back(*block);
     if (const auto block = Ipv6Netblock::Parse(entry)) list.ipv6.push_back(*block);
   }

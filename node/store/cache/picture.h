@@ -85,7 +85,7 @@ struct Guest {
   bool ready = true;  ///< whether it takes new connections for its group
   NodeId node = {};   ///< of a member
   InstanceId instance = {};
-  Sources floating_from = {};
+  Sources floating_from = Sources::All();
 };
 
 /// A snapshot of the rows that a node works with, without deleted objects. It is immutable, and

@@ -67,7 +67,7 @@ std::string ToText(const std::vector<PublishedPort>& published) {
   for (const PublishedPort& port : published) {
     std::string& word = words.emplace_back(fmt::format(
         "{}{}{}{}", port.port, port.is_public ? '=' : ':', port.to, SuffixOf(port.protocol)));
-    for (const std::string& source : port.from) word.append(",").append(source);
+    for (const std::string& source : port.from.netblocks()) word.append(",").append(source);
   }
   return fmt::to_string(fmt::join(words, " "));
 }
@@ -75,7 +75,7 @@ std::string ToText(const std::vector<PublishedPort>& published) {
 std::string PublishedMessage(const PublishedPort& port) {
   return fmt::format("port {} was published as {}{}{}{:.500}", port.to,
                      port.is_public ? "the public port " : "", port.port, SuffixOf(port.protocol),
-                     port.from.empty() ? "" : " for " + SourcesInWords(port.from));
+                     port.from.is_all() ? "" : " for " + SourcesInWords(port.from));
 }
 
 std::string UnpublishedMessage(int port, Protocol protocol) {
@@ -95,7 +95,7 @@ std::vector<PublishedPort> ParsePublished(const std::string& text) {
     port.to = target.port;
     port.protocol = target.protocol;
     port.is_public = colon == '=';
-    port.from.assign(std::istream_iterator<std::string>(parts), {});
+    port.from.encoded().assign(std::istream_iterator<std::string>(parts), {});
     published.push_back(std::move(port));
   }
   return published;

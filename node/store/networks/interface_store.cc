@@ -123,12 +123,13 @@ Result<void> CheckAddressLimit(Session& session, const InstanceId& instance) {
 }
 
 Result<void> SetFloating(Session& session, const InterfaceId& id, const std::string& address,
-                         const AdmittedPorts& open_ports = {}, const Sources& from = {}) {
+                         const AdmittedPorts& open_ports = {},
+                         const Sources& from = Sources::All()) {
   const std::string ports = TRY(ColumnFor(session, open_ports));
   TRY(
       session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, floating_from = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      address, ports, fmt::to_string(fmt::join(from, " ")), id));
+                      address, ports, fmt::to_string(fmt::join(from.netblocks(), " ")), id));
   return {};
 }
 
@@ -363,7 +364,7 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
     TRY(CheckFloats(TRY(LockNetwork(session, interface.network))));
     const std::string address = TRY(TakeFloatingAddress(session, id.value, {}, preferred));
     TRY(SetFloating(session, id, address, open_ports.value_or(AdmittedPorts()),
-                    from.value_or(Sources())));
+                    from.value_or(Sources::All())));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,
                                  .message = fmt::format("interface {} floats as {}", id, address)});

@@ -32,8 +32,9 @@ Picture Everything() {
                           .floating = "",
                           .model = "virtio",
                           .version = 3}};
-  instance.interfaces[0].published = {{443, 8443}, {80, 80, false, {"192.0.2.0/24"}}};
-  instance.interfaces[0].floating_from = {"198.51.100.7/32"};
+  instance.interfaces[0].published = {{443, 8443},
+                                      {80, 80, false, Sources::Only({"192.0.2.0/24"})}};
+  instance.interfaces[0].floating_from = Sources::Only({"198.51.100.7/32"});
   instance.interfaces[0].open_ports = {{.port = 22}, {53, Protocol::kUdp}};
   instance.node = NodeId("h1");
   instance.state = InstanceState::kError;
@@ -77,8 +78,8 @@ TEST_CASE("Picture: a picture is complete when it is read back") {
   CHECK(instance.lost_from == InstanceState::kCreated);
   CHECK(instance.interfaces.at(0).ipv4 == "10.0.0.2");
   CHECK(instance.interfaces.at(0).published ==
-        std::vector<PublishedPort>{{443, 8443}, {80, 80, false, {"192.0.2.0/24"}}});
-  CHECK(instance.interfaces.at(0).floating_from == Sources{"198.51.100.7/32"});
+        std::vector<PublishedPort>{{443, 8443}, {80, 80, false, Sources::Only({"192.0.2.0/24"})}});
+  CHECK(instance.interfaces.at(0).floating_from == Sources::Only({"198.51.100.7/32"}));
   CHECK(back.networks.at(NetworkId("n1"))->isolated);
   CHECK(instance.interfaces.at(0).open_ports == AdmittedPorts{{.port = 22}, {53, Protocol::kUdp}});
   CHECK(instance.agent == AgentFacts{"ready", 1700000000.25, 1200});

@@ -43,7 +43,7 @@ struct PictureChange {
 };
 
 TEST_CASE_METHOD(PictureChange, "IsUrgentChange: whatever closes or stops something") {
-  const Sources office = {"203.0.113.0/24"};
+  const Sources office = Sources::Only({"203.0.113.0/24"});
   SECTION("power off") { Edit(own).power_wanted = false; }
   SECTION("begin a deletion") { Edit(own).state = InstanceState::kDeleteWait; }
   SECTION("delete an own instance") { after.instances.erase(own); }

@@ -75,10 +75,10 @@ TEST_CASE("Narrowed: internet allows names, and netblocks without a private addr
 TEST_CASE("ParseSources: only the word all lifts a limit") {
   const auto parse = [](const char* text) { return sf::ParseSources(json::parse(text), "from"); };
   CHECK(parse("null").value() == std::nullopt);
-  CHECK(parse(R"("all")").value() == sf::Sources());
-  CHECK(parse(R"(["All"])").value() == sf::Sources());
+  CHECK(parse(R"("all")").value() == sf::Sources::All());
+  CHECK(parse(R"(["All"])").value() == sf::Sources::All());
   CHECK(parse(R"(["203.0.113.0/24, 2001:DB8::1,", " 203.0.113.9"])").value() ==
-        sf::Sources{"2001:db8::1/128", "203.0.113.0/24"});
+        sf::Sources::Only({"2001:db8::1/128", "203.0.113.0/24"}));
   for (const char* wrong :
        {"[]", R"("")", R"([","])", R"("none")", R"("all,10.0.0.1")", "true", "[7]",
         R"("example.com")", R"("internet")", R"("10.0.0.1/8")", R"("::1/64")"}) {
@@ -110,7 +110,8 @@ TEST_CASE("Reach: only a netblock of its family allows a private address") {
 TEST_CASE("ParseSources: a list has up to 64 entries") {
   json list;
   while (list.size() < sf::kMaxSources) list.push_back(fmt::format("10.0.{}.0/25", list.size()));
-  CHECK(sf::ParseSources(list, "from").value().value_or(sf::Sources()).size() == 64);
+  CHECK(sf::ParseSources(list, "from").value().value_or(sf::Sources::All()).netblocks().size() ==
+        64);
   list.push_back("10.1.0.1");
   CHECK(sf::ParseSources(list, "from").error().message ==
         "from has 65 entries; at most 64 are allowed");
