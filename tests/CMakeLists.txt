@@ -61,7 +61,7 @@ sf_unit_tests(node/process sf_process)
 sf_unit_tests(node/types sf_types)
 sf_unit_tests(node/store sf_store)
 sf_unit_tests(node/http sf_http)
-sf_unit_tests(node/options sf_config)
+sf_unit_tests(node/options sf_commands) # They read the options with the real commands.
 sf_unit_tests(node/cluster sf_cluster)
 sf_unit_tests(node/control sf_api) # They also check how the API shows the results.
 sf_unit_tests(node/health sf_health)

@@ -42,5 +42,8 @@ sf_library(sf_commands
   notify.cc
   backup/space_maker.cc
   backup/watchdog.cc
-  database/new_address.cc)
+  database/new_address.cc
+  backup/backup.cc
+  bootstrap.cc
+  commands.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

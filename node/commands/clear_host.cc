@@ -197,6 +197,14 @@ bool WasDeleted(const Config& config) {
   return !checked && checked.error().code == Code::kForbidden;
 }
 
+namespace {
+
+/// Removes what a daemon has created on this host outside STORAGE_PATH and leaves there when it
+/// stops: its ends of the meshes, the NICs of guests, rules, the container that serves networks and
+/// its image. Returns descriptions of what it removed. Idempotent.
+///
+/// kConflict if the daemon runs, or if an instance of its cluster is here. STORAGE_PATH tells which
+/// cluster that is. If WasDeleted(), the daemon may join again afterwards.
 Result<std::vector<std::string>> ClearHost(const Config& config) {
   std::vector<std::string> done;
   const auto secrets = RecallSecrets(config);
@@ -220,7 +228,10 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
   return done;
 }
 
-Result<void> LeaveCluster(const Invocation& invocation) {
+/// Undoes `setup` and `join`, so that either can be run again. kConflict while instances are here,
+/// or if this host has the database of the cluster and its name is not typed. Without `force`, also
+/// if the cluster would lose the last copy of a file.
+Result<void> LeaveCluster(const Invocation& invocation, bool force) {
   const Config& config = invocation.config;
   TRY(CheckCanChangeServices());
   TRY(CheckNoInstances(config));
@@ -228,14 +239,14 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   const bool has_last = has_database && HasOnlyCopy(config);
   if (has_last) TRY(AskForName(config));
   const bool cluster_stays = !has_last && !config.sql.hosts.empty();
-  if (cluster_stays && !invocation.force) TRY(CheckFilesAreElsewhere(config));
+  if (cluster_stays && !force) TRY(CheckFilesAreElsewhere(config));
 
   TRY(ChangeUnit("sf-node", UnitAction::kStop));
-  if (cluster_stays && !invocation.force) AwaitVerifiedReplicas(config);
+  if (cluster_stays && !force) AwaitVerifiedReplicas(config);
   TRY(ChangeUnit("sf-ports", UnitAction::kStop));
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
   // Before the copy here stops, because only then can the others be told.
-  if (cluster_stays) TRY(DeleteRecord(config, invocation.force));
+  if (cluster_stays) TRY(DeleteRecord(config, force));
   TRY(StopBackupTimer());
   if (cluster_stays) WarnOfOrphanedSchedule(config);
   const std::string shortage = cluster_stays ? FindReplicaShortage(config).value_or("") : "";
@@ -258,6 +269,39 @@ Result<void> LeaveCluster(const Invocation& invocation) {
     fmt::print("To revoke its access, run this on a node: sudo sf-node rotate-secrets\n");
   if (!shortage.empty()) fmt::print("Now {}. {}\n", shortage, kHowToAddReplica);
   return {};
+}
+
+struct ClearFlags {
+  bool all = false;
+  bool force = false;
+};
+
+Result<void> Clear(const Invocation& invocation, const ClearFlags& flags) {
+  if (flags.all) return LeaveCluster(invocation, flags.force);
+  const Config& config = invocation.config;
+  for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
+  fmt::print("Nothing of node {} is left on this host, except {}.\n", config.node_name,
+             config.storage_path.string());
+  return {};
+}
+
+}  // namespace
+
+Command ClearHostCommand() {
+  const auto flags = std::make_shared<ClearFlags>();
+  return {.name = "clear-host",
+          .description =
+              "Remove the node's links, firewall rules and container from this host. Delete its "
+              "instances and stop the node first. STORAGE_PATH is kept.",
+          .parameters = {{"--all", &flags->all,
+                          "also stop the node, and undo setup and join: delete secrets, "
+                          "certificates, and the database that setup created"},
+                         {"--force",
+                          &flags->force,
+                          "with --all: leave even if this node has the last replica of a file",
+                          {.needs = "--all"}}},
+          .needs = Needs::kOptions,
+          .run = [flags](const Invocation& invocation) { return Clear(invocation, *flags); }};
 }
 
 }  // namespace sf

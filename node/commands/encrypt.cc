@@ -69,13 +69,37 @@ Result<void> TryWireGuard(const Config& config) {
   return net::WireGuard(ToMeshSettings(config, "")).Try();
 }
 
+struct EncryptFlags {
+  std::string what;
+  bool off = false;
+};
+
+Result<void> Encrypt(const Config& config, const EncryptFlags& flags) {
+  if (flags.what == "mesh") return EncryptMesh(*OpenStore(config), flags.off);
+  if (flags.off) return Fail(Code::kInvalid, "--off applies only to the mesh");
+  return EncryptDatabase(config);
+}
+
 }  // namespace
 
-Result<void> Encrypt(const Invocation& invocation) {
-  if (invocation.encrypted == "mesh")
-    return EncryptMesh(*OpenStore(invocation.config), invocation.off);
-  if (invocation.off) return Fail(Code::kInvalid, "--off applies only to the mesh");
-  return EncryptDatabase(invocation.config);
+Command EncryptCommand() {
+  const auto flags = std::make_shared<EncryptFlags>();
+  return {
+      .name = "encrypt",
+      .description = "Encrypt the traffic between nodes. Guests keep running.",
+      .parameters = {{"WHAT",
+                      &flags->what,
+                      "mesh: WireGuard for the traffic of guests. database: TLS; run it on each "
+                      "machine with a replica",
+                      {.required = true, .one_of = {"mesh", "database"}}},
+                     {"--off", &flags->off, "stop encrypting the mesh"}},
+      .run = [flags](const Invocation& invocation) { return Encrypt(invocation.config, *flags); }};
+}
+
+CommandParameter PlainMeshFlag(bool& allow_plain_mesh) {
+  return {"--allow-plain-mesh", &allow_plain_mesh,
+          "if WireGuard does not work on this host, send the guests' traffic between nodes "
+          "unencrypted"};
 }
 
 Result<void> CheckCanEncryptMesh(const Config& config) {

@@ -3,14 +3,16 @@
 #pragma once
 
 #include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 #include "node/store/store.h"
 
 namespace sf {
 
 /// Switches a running cluster. The mesh goes through the stages of net::Encryption, and all nodes
 /// reach each stage before the next begins. It is safe to repeat.
-Result<void> Encrypt(const Invocation& invocation);
+Command EncryptCommand();
+
+CommandParameter PlainMeshFlag(bool& allow_plain_mesh);
 
 /// Fails if this host cannot configure WireGuard. The message names the flag that accepts that.
 Result<void> CheckCanEncryptMesh(const Config& config);

@@ -326,4 +326,13 @@ Result<void> OpenPorts(const Config& config) {
   return {};
 }
 
+Command OpenPortsCommand() {
+  return {.name = "open-ports",
+          .description = "Open this node's ports in the firewall; for the service sf-ports.",
+          .listing = Command::Listing::kInternal,
+          .needs = Needs::kOptions,
+          .waits_for_host = true,
+          .run = [](const Invocation& invocation) { return OpenPorts(invocation.config); }};
+}
+
 }  // namespace sf

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "node/commands/host_check.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
@@ -15,5 +15,6 @@ std::vector<Finding> CheckFirewall(const Config& config);
 
 /// Runs the commands that open the closed ports, and prints them.
 Result<void> OpenPorts(const Config& config);
+Command OpenPortsCommand();
 
 }  // namespace sf

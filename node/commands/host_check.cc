@@ -37,6 +37,7 @@
 #include "node/cluster/one_architecture.h"
 #include "node/cluster/storage_id.h"
 #include "node/commands/firewall_check.h"
+#include "node/commands/restart_check.h"
 #include "node/commands/server_check.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_hardware.h"
@@ -428,6 +429,22 @@ bool AllWell(const std::vector<Finding>& findings) {
 
 std::vector<Finding> CheckNetwork(const Config& config) {
   return {CheckMeshNic(config), CheckKernel(), CheckBridges(), CheckDns(config)};
+}
+
+Command CheckCommand() {
+  const auto run = [](const Invocation& invocation) -> Result<void> {
+    auto findings = CheckHost(invocation.config);
+    AddSelfTest(invocation.config, findings);
+    for (const Finding& finding : CheckRestarts(invocation.config)) findings.push_back(finding);
+    fmt::print("{}", ToTable(findings));
+    if (!AllWell(findings)) return Fail(Code::kUnavailable, "see the lines marked FAILED");
+    return {};
+  };
+  return {.name = "check",
+          .description =
+              "Check whether this host meets the requirements for a node, and suggest fixes.",
+          .needs = Needs::kOptions,
+          .run = run};
 }
 
 }  // namespace sf

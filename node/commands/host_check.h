@@ -4,9 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
+
+Command CheckCommand();
 
 /// One line of `sf-node check`.
 struct Finding {

@@ -53,29 +53,78 @@ void PrintTable(const std::vector<LostEntry>& entries) {
   }
 }
 
+constexpr const char* kEntryIdHelp = "as listed by sf-node lost-found";
+
+Result<std::vector<LostEntry>> ListEntries(const Config& config) {
+  const auto folder = config.storage_path / "lost-found";
+  if (::access(folder.c_str(), R_OK) != 0 && errno != ENOENT) return FailErrno("read", folder);
+  return images::LostFound(config.storage_path).List();
+}
+
+Command ExportEntryCommand() {
+  struct Flags {
+    std::string id, file;
+    int disk = 0;
+  };
+  const auto flags = std::make_shared<Flags>();
+  const auto run = [flags](const Invocation& invocation) -> Result<void> {
+    const LostEntry entry = TRY(FindEntry(TRY(ListEntries(invocation.config)), flags->id));
+    return images::LostFound(invocation.config.storage_path)
+        .Export(entry, flags->disk, flags->file);
+  };
+  return {.name = "export",
+          .description = "Write an entry as a standalone file.",
+          .parameters = {{"ID", &flags->id, kEntryIdHelp, {.required = true}},
+                         {"FILE", &flags->file, "the file to write", {.required = true}},
+                         {"--disk",
+                          &flags->disk,
+                          "which disk of an instance (default 0, the first)",
+                          {.value_name = "NUMBER"}}},
+          .needs = Needs::kOptions,
+          .run = run};
+}
+
+Command DeleteEntriesCommand() {
+  struct Flags {
+    std::vector<std::string> ids;
+    bool all = false;
+  };
+  const auto flags = std::make_shared<Flags>();
+  const auto run = [flags](const Invocation& invocation) -> Result<void> {
+    const auto entries = TRY(ListEntries(invocation.config));
+    if (flags->ids.empty() && !flags->all)
+      return Fail(Code::kInvalid, "specify the entries to delete, or pass --all");
+    auto chosen = flags->all ? entries : std::vector<LostEntry>();
+    for (const std::string& typed : flags->ids) chosen.push_back(TRY(FindEntry(entries, typed)));
+    for (const LostEntry& entry : chosen) {
+      TRY(images::LostFound(invocation.config.storage_path).Delete(entry));
+      fmt::print("deleted: {} {}\n", entry.id, entry.plate.name);
+    }
+    return {};
+  };
+  return {.name = "delete",
+          .description = "Delete entries permanently.",
+          .parameters = {{"ID", &flags->ids, kEntryIdHelp},
+                         {"--all", &flags->all, "delete all entries", {.excludes = {"ID"}}}},
+          .needs = Needs::kOptions,
+          .run = run};
+}
+
 }  // namespace
 
-Result<void> UseLostFound(const Invocation& invocation) {
-  const auto folder = invocation.config.storage_path / "lost-found";
-  if (::access(folder.c_str(), R_OK) != 0 && errno != ENOENT) return FailErrno("read", folder);
-  const images::LostFound lost_found(invocation.config.storage_path);
-  const auto entries = lost_found.List();
-  if (invocation.command == Command::kLostFound) {
-    invocation.json ? PrintJson(entries) : PrintTable(entries);
+Command LostFoundCommand() {
+  const auto as_json = std::make_shared<bool>();
+  const auto run = [as_json](const Invocation& invocation) -> Result<void> {
+    const auto entries = TRY(ListEntries(invocation.config));
+    *as_json ? PrintJson(entries) : PrintTable(entries);
     return {};
-  }
-  if (invocation.entries.empty() && !invocation.all)
-    return Fail(Code::kInvalid, "specify the entries to delete, or pass --all");
-  auto chosen = invocation.all ? entries : std::vector<LostEntry>();
-  for (const std::string& typed : invocation.entries)
-    chosen.push_back(TRY(FindEntry(entries, typed)));
-  if (invocation.command == Command::kExportLost)
-    return lost_found.Export(chosen.front(), invocation.disk, invocation.export_file);
-  for (const LostEntry& entry : chosen) {
-    TRY(lost_found.Delete(entry));
-    fmt::print("deleted: {} {}\n", entry.id, entry.plate.name);
-  }
-  return {};
+  };
+  return {.name = "lost-found",
+          .description = "List the disks, uploads and snapshots that this node has set aside.",
+          .parameters = {JsonFlag(*as_json)},
+          .subcommands = {ExportEntryCommand(), DeleteEntriesCommand()},
+          .needs = Needs::kOptions,
+          .run = run};
 }
 
 }  // namespace sf

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
-/// Runs `sf-node lost-found` and its verbs. It needs neither the daemon nor the database.
-Result<void> UseLostFound(const Invocation& invocation);
+/// It needs neither the daemon nor the database.
+Command LostFoundCommand();
 
 }  // namespace sf

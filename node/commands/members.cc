@@ -92,4 +92,19 @@ std::string ToMembersTable(const json& members, double now) {
   return table;
 }
 
+Command MembersCommand() {
+  const auto as_json = std::make_shared<bool>();
+  const auto run = [as_json](const Invocation& invocation) -> Result<void> {
+    const auto members = TRY(FetchMembers(invocation.config.storage_path));
+    const std::chrono::duration<double> now = std::chrono::system_clock::now().time_since_epoch();
+    fmt::print("{}", *as_json ? members.dump(2) + "\n" : ToMembersTable(members, now.count()));
+    return {};
+  };
+  return {.name = "members",
+          .description = "List the nodes and their state, as this node sees them.",
+          .parameters = {JsonFlag(*as_json)},
+          .needs = Needs::kOptions,
+          .run = run};
+}
+
 }  // namespace sf

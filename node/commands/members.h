@@ -6,8 +6,11 @@
 #include <string>
 
 #include "node/base/result.h"
+#include "node/options/command.h"
 
 namespace sf {
+
+Command MembersCommand();
 
 /// GET /members of this host's node: the members that it knows. Needs no database.
 Result<nlohmann::json> FetchMembers(const std::filesystem::path& storage);

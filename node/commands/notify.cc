@@ -24,6 +24,13 @@ using notify::Targets;
 
 constexpr std::string_view kNoTarget = "none";
 
+struct NotifyFlags {
+  std::optional<std::string> webhook, format, smtp, from, heartbeat;
+  std::vector<std::string> mail;
+  bool test = false;
+  bool off = false;
+};
+
 Result<std::string> ReadSecretLine(const std::string& what) {
   std::string line = TRY(ToUtf8(ReadHiddenLine(fmt::format("Enter {}: ", what).c_str()), what));
   if (line.ends_with('\r')) line.pop_back();
@@ -130,12 +137,11 @@ Result<void> TestChannels(const Config& config, const Targets& targets) {
   return Fail(Code::kUnavailable, "{} of {} deliveries failed", failed, channels.size());
 }
 
-Result<void> ChangeTargets(const Invocation& invocation) {
+Result<void> ChangeTargets(const Config& config, const NotifyFlags& flags) {
   constexpr std::size_t kMaxSettingBytes = 4000;
-  const NotifyFlags& flags = invocation.notify;
-  const auto store = OpenStore(invocation.config);
+  const auto store = OpenStore(config);
   const std::string before = TRY(store->cluster.GetOrMake(store::kNotifications, ""));
-  Targets targets = invocation.off ? Targets() : notify::DecodeTargets(before);
+  Targets targets = flags.off ? Targets() : notify::DecodeTargets(before);
   TRY(ApplyWebhookFlags(flags, targets.webhook));
   TRY(ApplyMailFlags(flags, targets));
   if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
@@ -143,11 +149,10 @@ Result<void> ChangeTargets(const Invocation& invocation) {
   if (setting.size() > kMaxSettingBytes)
     return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in total",
                 kMaxSettingBytes);
-  if (const auto tested = flags.test ? TestChannels(invocation.config, targets) : Result<void>();
-      !tested)
+  if (const auto tested = flags.test ? TestChannels(config, targets) : Result<void>(); !tested)
     return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);
   if (setting != before) TRY(store->cluster.Replace(store::kNotifications, before, setting));
-  if (!flags.test) PrintChannels(invocation.config, targets);
+  if (!flags.test) PrintChannels(config, targets);
   if (!setting.empty())
     fmt::print("Saved for all nodes.{}\n", flags.test ? "" : " Try it: sudo sf-node notify --test");
   return {};
@@ -162,17 +167,52 @@ Result<Targets> ReadTargets(const Config& config) {
   return notify::DecodeTargets(cached.cluster.notifications);
 }
 
+Result<void> Notify(const Config& config, const NotifyFlags& flags) {
+  if (flags.off || flags.webhook || flags.format || flags.smtp || flags.from || flags.heartbeat ||
+      !flags.mail.empty())
+    return ChangeTargets(config, flags);
+  const Targets targets = TRY(ReadTargets(config));
+  if (flags.test) return TestChannels(config, targets);
+  PrintChannels(config, targets);
+  return {};
+}
+
 }  // namespace
 
-Result<void> Notify(const Invocation& invocation) {
-  const NotifyFlags& flags = invocation.notify;
-  if (invocation.off || flags.webhook || flags.format || flags.smtp || flags.from ||
-      flags.heartbeat || !flags.mail.empty())
-    return ChangeTargets(invocation);
-  const Targets targets = TRY(ReadTargets(invocation.config));
-  if (flags.test) return TestChannels(invocation.config, targets);
-  PrintChannels(invocation.config, targets);
-  return {};
+Command NotifyCommand() {
+  const auto flags = std::make_shared<NotifyFlags>();
+  return {
+      .name = "notify",
+      .description =
+          "Report the cluster's problems by chat or mail. Without options, show the state.",
+      .parameters =
+          {{"--webhook", &flags->webhook, "post messages to this URL", {.value_name = "URL"}},
+           {"--format", &flags->format,
+            "the webhook's format, unless its URL names the service: slack (default; also for "
+            "Mattermost), discord, teams, gotify, or text (for ntfy)"},
+           {"--mail", &flags->mail, "mail messages to these addresses", {.value_name = "ADDRESS"}},
+           {"--smtp",
+            &flags->smtp,
+            "the mail server: smtps://USER@HOST, or smtp://USER@HOST:587 for STARTTLS; the "
+            "password is read from standard input",
+            {.value_name = "URL"}},
+           {"--from",
+            &flags->from,
+            "the sender of the mail (default: the SMTP user if that is an address, or else the "
+            "first recipient)",
+            {.value_name = "ADDRESS"}},
+           {"--heartbeat",
+            &flags->heartbeat,
+            "request this URL every five minutes, so that an outside monitor notices a dead "
+            "cluster",
+            {.value_name = "URL"}},
+           {"--test", &flags->test, "send a test message and a heartbeat from this host"},
+           {"--off",
+            &flags->off,
+            "stop all notifications, and delete their settings",
+            {.excludes = {"--webhook", "--format", "--mail", "--smtp", "--from", "--heartbeat",
+                          "--test"}}}},
+      .run = [flags](const Invocation& invocation) { return Notify(invocation.config, *flags); }};
 }
 
 }  // namespace sf

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
-/// Runs `sf-node notify`. Only a change of the settings needs the database.
-Result<void> Notify(const Invocation& invocation);
+/// Only a change of the settings needs the database.
+Command NotifyCommand();
 
 }  // namespace sf

@@ -145,8 +145,6 @@ Result<void> Print(std::string_view text) {
               std::generic_category().message(errno));
 }
 
-}  // namespace
-
 Result<void> PrintReport(const Invocation& invocation) {
   if (::geteuid() != 0)
     return Fail(Code::kUnauthorized, "a report needs root: run sudo sf-node report >report.txt");
@@ -171,6 +169,18 @@ Result<void> PrintReport(const Invocation& invocation) {
     TRY(Print(fmt::format("\n==== {} ====\n{}", parts[i].title, text)));
   }
   return {};
+}
+
+}  // namespace
+
+Command ReportCommand() {
+  return {
+      .name = "report",
+      .description =
+          "Print this node's versions, hardware, settings, state and recent logs, without secrets, "
+          "for a bug report. Nothing is sent.",
+      .needs = Needs::kWhatIsReadable,  // One of its parts shows what is wrong with the options.
+      .run = PrintReport};
 }
 
 std::string Abridged(std::string_view text, std::size_t max_bytes) {

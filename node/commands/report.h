@@ -5,15 +5,14 @@
 #include <string>
 #include <string_view>
 
-#include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
 /// `sf-node report`: prints the output of the commands that a maintainer would ask for, without
 /// secrets, in under 1 MB. Each command runs in a process of its own with a time limit, so one that
-/// hangs or crashes costs only its own part. The options of `invocation` may be incomplete.
-Result<void> PrintReport(const Invocation& invocation);
+/// hangs or crashes costs only its own part.
+Command ReportCommand();
 
 /// Leaves out whole lines in the middle of `text`, until it has at most `max_bytes`. It keeps more
 /// of the end than of the beginning, because a log has its news there.

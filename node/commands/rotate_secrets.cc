@@ -59,11 +59,16 @@ Result<void> ApplyDatabasePassword(store::Database& database) {
   });
 }
 
+struct RotationFlags {
+  bool authority = false;
+  bool yes = false;
+};
+
 /// One run of the command. Call its functions in their order.
 class SecretsRotation {
  public:
-  SecretsRotation(const Invocation& invocation, store::Store& store)
-      : invocation_(invocation), config_(invocation.config), store_(store) {}
+  SecretsRotation(const Config& config, RotationFlags flags, store::Store& store)
+      : flags_(flags), config_(config), store_(store) {}
 
   /// Checks that every node and every copy of the database can follow.
   Result<void> Prepare();
@@ -81,7 +86,7 @@ class SecretsRotation {
   Result<void> AwaitEach(const std::function<bool(const NodeRecord&)>& is_done) const;
   Result<void> CheckTakesPart(const NodeRecord& node) const;
 
-  const Invocation& invocation_;
+  const RotationFlags flags_;
   const Config& config_;
   store::Store& store_;
   std::map<NodeId, NodeRecord> nodes_;  ///< as of the start
@@ -135,7 +140,7 @@ Result<void> SecretsRotation::AwaitStep() {
 Result<void> SecretsRotation::Prepare() {
   secrets_ = TRY(store::ReadSharedSecrets(store_.database));
   // An interrupted run may have begun to change it.
-  new_authority_ = invocation_.new_authority || !secrets_.authority.spare.empty();
+  new_authority_ = flags_.authority || !secrets_.authority.spare.empty();
   if (new_authority_ && secrets_.authority.used.empty()) {
     return Fail(Code::kConflict,
                 "sf-node setup did not create this cluster's certificates: omit --authority and "
@@ -201,7 +206,7 @@ Result<void> SecretsRotation::Announce() {
         fmt::join(keys.unknown, ", "));
   keys_ = std::move(keys.orphaned);
   keys_.insert(keys_.end(), keys.unknown.begin(), keys.unknown.end());
-  return invocation_.yes ? Result<void>() : ConfirmRotation(!keys.unknown.empty());
+  return flags_.yes ? Result<void>() : ConfirmRotation(!keys.unknown.empty());
 }
 
 Result<void> SecretsRotation::WithdrawKeys() {
@@ -277,13 +282,11 @@ Result<void> SecretsRotation::PrintWhatRemains() const {
   return {};
 }
 
-}  // namespace
-
-Result<void> RotateSecrets(const Invocation& invocation) {
+Result<void> RotateSecrets(const Config& config, RotationFlags flags) {
   // Each restart of a copy would log a warning.
-  log::SetUp(log::Level::kError, invocation.config.log_format);
-  const auto store = OpenStore(invocation.config);
-  SecretsRotation rotation(invocation, *store);
+  log::SetUp(log::Level::kError, config.log_format);
+  const auto store = OpenStore(config);
+  SecretsRotation rotation(config, flags, *store);
   TRY(rotation.Prepare());
   TRY(rotation.Announce());
   TRY(rotation.WithdrawKeys());
@@ -292,6 +295,34 @@ Result<void> RotateSecrets(const Invocation& invocation) {
                 done.error().message);
   }
   return rotation.PrintWhatRemains();
+}
+
+}  // namespace
+
+Command RotateSecretsCommand() {
+  const auto flags = std::make_shared<RotationFlags>();
+  return {.name = "rotate-secrets",
+          .description =
+              "Replace the secrets that the nodes share, and revoke the keys of deleted nodes. "
+              "Guests keep running.",
+          .parameters = {{"--authority", &flags->authority,
+                          "also replace the certificate authority; clients must then log in again"},
+                         YesFlag(flags->yes)},
+          .run = [flags](const Invocation& invocation) {
+            return RotateSecrets(invocation.config, *flags);
+          }};
+}
+
+Command RotateClusterKeyCommand() {
+  const auto run = [](const Invocation& invocation) -> Result<void> {
+    TRY(RotateClusterKey(*OpenStore(invocation.config), PrintAtOnce));
+    fmt::print("Rotated the cluster key.\n");
+    return {};
+  };
+  return {.name = "rotate-cluster-key",
+          .description = "Replace the cluster's gossip key without an interruption.",
+          .listing = Command::Listing::kOnlyInReference,
+          .run = run};
 }
 
 }  // namespace sf

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
@@ -11,6 +10,8 @@ namespace sf {
 /// that are one step apart accept each other. So the cluster works wherever the command ends.
 ///
 /// A repeat begins anew, because a machine that was deleted meanwhile knows the earlier spares.
-Result<void> RotateSecrets(const Invocation& invocation);
+Command RotateSecretsCommand();
+
+Command RotateClusterKeyCommand();
 
 }  // namespace sf

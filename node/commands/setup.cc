@@ -47,6 +47,21 @@ namespace {
 
 constexpr std::size_t kSecretBytes = 16;
 constexpr std::size_t kMostAddresses = 3;
+constexpr const char* kOpenPortsHelp =
+    "open the ports that other nodes need in this host's firewall, also after each boot";
+
+struct SetupFlags : NodeFlags {
+  std::string from;
+  bool yes = false;
+  bool dry_run = false;
+  std::optional<std::string> public_ports;  ///< unset: they stay as they are
+};
+
+struct JoinFlags : NodeFlags {
+  bool yes = false;
+  std::string token;
+  bool no_database = false;
+};
 
 Result<void> CheckCanBegin(const Config& config) {
   TRY(CheckCanChangeServices());
@@ -161,7 +176,7 @@ Result<void> AddCertificate(Config& config, store::Store& store, OptionTexts& op
 
 /// Reads the options like the daemon, from the file alone.
 Result<Config> ReadBack(const std::string& file) {
-  Config config = TRY(ReadInvocation({"check", "--config", file}, {}, ReadHostFacts())).config;
+  Config config = TRY(ReadInvocation({file}, Needs::kOptions, {}, ReadHostFacts())).config;
   RecallDatabaseHosts(config);
   return config;
 }
@@ -186,14 +201,15 @@ Result<void> ProvideDatabase(Config& config, OptionTexts& options, const std::st
 }
 
 /// For a machine that has been a node before.
-Result<void> CheckCanResume(const Invocation& invocation, const ClusterSecrets& known) {
+Result<void> CheckCanResume(const Invocation& invocation, const SetupFlags& flags,
+                            const ClusterSecrets& known) {
   if (invocation.config.sql.hosts.empty()) {
     return Fail(Code::kConflict,
                 "this machine is a node of the cluster {}, but SQL_URL is not set: copy it from {}"
                 " of another node, or join the cluster again",
                 known.cluster_id, invocation.config_file);
   }
-  return invocation.backup_folder.empty() ? CheckWasNotRefused(invocation.config) : Result<void>();
+  return flags.from.empty() ? CheckWasNotRefused(invocation.config) : Result<void>();
 }
 
 bool HasNoCluster(const Config& config) {
@@ -201,13 +217,13 @@ bool HasNoCluster(const Config& config) {
 }
 
 /// Returns nothing without --from.
-Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
+Result<std::optional<Revival>> FindRevival(const Invocation& invocation, const SetupFlags& flags,
                                            const Result<ClusterSecrets>& known) {
-  if (invocation.backup_folder.empty()) {
+  if (flags.from.empty()) {
     if (!known) TRY(CheckNotReviving(invocation.config));
     return std::nullopt;
   }
-  Revival revival = TRY(PlanRevival(invocation));
+  Revival revival = TRY(PlanRevival(invocation, flags.from));
   if (known && known->cluster_id != revival.head.cluster_id) {
     return Fail(Code::kConflict,
                 "this machine is a node of another cluster, {}: first run sudo sf-node clear-host "
@@ -236,29 +252,26 @@ Result<std::size_t> UseBackup(const Revival& revival, Config& config, OptionText
   return Revive(config, revival);
 }
 
-}  // namespace
-
-Result<void> SetUp(const Invocation& invocation) {
+Result<void> SetUp(const Invocation& invocation, const SetupFlags& flags) {
   Config config = invocation.config;
   TRY(CheckCanBegin(config));
-  const PortRanges public_ports =
-      TRY(ReadPublicPorts(config, invocation.public_ports.value_or("")));
+  const PortRanges public_ports = TRY(ReadPublicPorts(config, flags.public_ports.value_or("")));
   const auto known = RecallSecrets(config);
-  if (known) TRY(CheckCanResume(invocation, *known));
-  const std::optional<Revival> revival = TRY(FindRevival(invocation, known));
-  if (known && invocation.dry_run) {
+  if (known) TRY(CheckCanResume(invocation, flags, *known));
+  const std::optional<Revival> revival = TRY(FindRevival(invocation, flags, known));
+  if (known && flags.dry_run) {
     fmt::print("This machine is already a node. Setup would run any missing steps and checks.\n");
   } else if (!known) {
     PrintPlan(config, revival ? "the cluster " + revival->head.cluster_id : "a new cluster");
     if (revival) PrintRevival(config, *revival);
   }
-  if (invocation.dry_run) return {};
-  if (!known && !invocation.yes && !AskYesOrNo("Continue?", /*by_default=*/true)) {
+  if (flags.dry_run) return {};
+  if (!known && !flags.yes && !AskYesOrNo("Continue?", /*by_default=*/true)) {
     return Fail(Code::kConflict,
                 "aborted, nothing was changed; pass --yes to skip the confirmation");
   }
   // MakeNode() checks this too, but only after the database has been created.
-  if (!known && !invocation.allow_plain_mesh && (revival || HasNoCluster(config)))
+  if (!known && !flags.allow_plain_mesh && (revival || HasNoCluster(config)))
     TRY(CheckCanEncryptMesh(config));
   OptionTexts options = invocation.given;
   if (known) {
@@ -271,9 +284,9 @@ Result<void> SetUp(const Invocation& invocation) {
   TRY(ProvideDatabase(config, options, invocation.config_file, known.has_value()));
   std::size_t unrestored = 0;
   if (revival) unrestored = TRY(UseBackup(*revival, config, options, invocation.config_file));
-  config = TRY(MakeNode(config, options, invocation));
+  config = TRY(MakeNode(config, options, invocation.config_file, flags));
   const auto store = OpenStore(config);
-  if (invocation.public_ports) TRY(OfferPublicPorts(*store, public_ports));
+  if (flags.public_ports) TRY(OfferPublicPorts(*store, public_ports));
   auto well = PrintConcerns(config);
   if (unrestored > 0) {
     well = Fail(Code::kNotFound,
@@ -295,7 +308,7 @@ Result<void> SetUp(const Invocation& invocation) {
   return well;
 }
 
-Result<void> Join(const Invocation& invocation) {
+Result<void> Join(const Invocation& invocation, const JoinFlags& flags) {
   Config config = invocation.config;
   TRY(CheckCanBegin(config));
   if (const auto known = RecallSecrets(config);
@@ -305,7 +318,7 @@ Result<void> Join(const Invocation& invocation) {
                 "sf-node setup; to leave the cluster, run sudo sf-node clear-host --all",
                 known->cluster_id);
   }
-  std::string text = invocation.join_token;
+  std::string text = flags.token;
   if (text.empty()) std::getline(std::cin, text);
   const OptionTexts shared = TRY(AskToJoin(TRY(ParseJoinToken(text)), config));
   // Options of other releases are unknown here, and defaults may change between releases.
@@ -334,12 +347,54 @@ Result<void> Join(const Invocation& invocation) {
     TRY(AdmitOnly(config, ParseDatabaseClients(clients)));
     AwaitAdmission(config);
   }
-  config = TRY(MakeNode(config, options, invocation));
-  if (!invocation.no_database) OfferDatabaseCopy(config);
+  config = TRY(MakeNode(config, options, invocation.config_file, flags));
+  if (!flags.no_database) OfferDatabaseCopy(config);
   return PrintConcerns(config);
 }
 
-Result<Config> MakeNode(Config config, OptionTexts options, const Invocation& invocation) {
+}  // namespace
+
+Command SetupCommand() {
+  const auto flags = std::make_shared<SetupFlags>();
+  return {.name = "setup",
+          .description =
+              "Make this host the first node of a cluster. It sets up the database, certificates, "
+              "the service and a login for sf, and prints the command for the next machine. Global "
+              "options are written to the configuration file. It is safe to repeat.",
+          .parameters = {{"--from",
+                          &flags->from,
+                          "recover the cluster from this backup, after all its machines were lost",
+                          {.value_name = "DIR", .path = ParameterRules::Path::kExisting}},
+                         YesFlag(flags->yes),
+                         {"--dry-run", &flags->dry_run, "print the plan, and change nothing"},
+                         PlainMeshFlag(flags->allow_plain_mesh),
+                         {"--open-ports", &flags->open_ports, kOpenPortsHelp},
+                         {"--publish",
+                          &flags->public_ports,
+                          "ports that can be published on the nodes' own addresses, such as "
+                          "80,443,20000-29999, or none; replaces the previous list",
+                          {.value_name = "PORTS"}}},
+          .needs = Needs::kGivenOptions,  // It would replace an unusable SQL_URL.
+          .run = [flags](const Invocation& invocation) { return SetUp(invocation, *flags); }};
+}
+
+Command JoinCommand() {
+  const auto flags = std::make_shared<JoinFlags>();
+  return {
+      .name = "join",
+      .description = "Add this host to a cluster.",
+      .parameters = {{"--yes", &flags->yes, "has no effect, because join never prompts"},
+                     {"TOKEN", &flags->token,
+                      "the token printed by sf-node setup (default: read it from standard input)"},
+                     {"--open-ports", &flags->open_ports, kOpenPortsHelp},
+                     {"--no-database", &flags->no_database,
+                      "do not create a database replica here, even if there are fewer than three"}},
+      .needs = Needs::kOptions,
+      .run = [flags](const Invocation& invocation) { return Join(invocation, *flags); }};
+}
+
+Result<Config> MakeNode(Config config, OptionTexts options, const std::string& config_file,
+                        const NodeFlags& flags) {
   log::SetUp(log::Level::kWarn, config.log_format);  // The steps are printed.
   TRY(MakeFolders(config.storage_path));
   const auto store = OpenStore(config);
@@ -347,15 +402,15 @@ Result<Config> MakeNode(Config config, OptionTexts options, const Invocation& in
   TRY(AddCertificate(config, *store, options));
   TRY(PublishOwnDatabase(config, *store));
   if (TRY(store->nodes.List()).empty()) {
-    TRY(EncryptNewMesh(config, *store, invocation.allow_plain_mesh));
+    TRY(EncryptNewMesh(config, *store, flags.allow_plain_mesh));
     if (HasOwnDatabase(config) && Exists(DatabaseClientsPath(config)))
       TRY(CloseNewDatabase(*store));
   }
   options.emplace("NODE_NAME", config.node_name);  // also if the host is called otherwise one day
-  const bool changed = TRY(WriteOptions(invocation.config_file, options));
-  config = TRY(ReadBack(invocation.config_file));
+  const bool changed = TRY(WriteOptions(config_file, options));
+  config = TRY(ReadBack(config_file));
 
-  if (invocation.open_ports) {
+  if (flags.open_ports) {
     TRY(OpenPorts(config));
     TRY(ChangeUnit("sf-ports", UnitAction::kStart));
   }

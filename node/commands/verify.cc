@@ -87,8 +87,6 @@ std::size_t ReportRepairs(const fs::path& storage, const std::vector<fs::path>& 
   return left;
 }
 
-}  // namespace
-
 Result<void> VerifyStoredFiles(const fs::path& storage) {
   if (::access((storage / "blobs").c_str(), R_OK) != 0) return FailErrno("read", storage / "blobs");
   const auto files = images::FilesToVerify(storage);
@@ -119,6 +117,17 @@ Result<void> VerifyStoredFiles(const fs::path& storage) {
   std::fflush(stdout);
   if (left == 0) return {};
   return Fail(Code::kCorrupt, "damaged or unreadable files: {}; see docs/integrity.md", left);
+}
+
+}  // namespace
+
+Command VerifyCommand() {
+  return {.name = "verify",
+          .description =
+              "Reread the images, uploads and snapshots on this host, and repair damaged ones.",
+          .run = [](const Invocation& invocation) {
+            return VerifyStoredFiles(invocation.config.storage_path);
+          }};
 }
 
 }  // namespace sf

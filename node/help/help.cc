@@ -121,7 +121,7 @@ std::string HelpText(const CLI::App& program) {
   const CLI::App* app = &program;
   while (!app->get_subcommands().empty()) app = app->get_subcommands().front();
   Page page = Describe(*app);
-  std::erase_if(page.lists, [](const List& list) { return list.title == kHidden; });
+  std::erase_if(page.lists, [](const List& list) { return list.title == kOnlyInReference; });
   std::string text = "print this help";
   if (app != &program)
     text += fmt::format("; {} --help lists the global options", program.get_name());

@@ -13,6 +13,8 @@ namespace sf::help {
 
 /// The group of commands that only other programs call. The help lists it after all others.
 inline constexpr const char* kInternal = "Internal";
+/// The group of commands that still work, but have a better way. Only the reference lists it.
+inline constexpr const char* kOnlyInReference = "Other ways";
 
 /// The group of synonyms and rare commands and options. Only the reference lists it.
 inline constexpr const char* kHidden = "Not in the help";

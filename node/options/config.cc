@@ -3,15 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <string>
 #include <utility>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/options/command_line.h"
 #include "node/options/config_options.h"
 #include "node/options/option_names.h"
 
@@ -20,7 +16,6 @@ extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has 
 namespace sf {
 namespace {
 
-constexpr std::string_view kSystemKeyVariable = "SHAKENFIST_SYSTEM_KEY";
 /// Variables with our prefix that are not options of the node.
 constexpr std::array<std::string_view, 6> kOtherVariables = {"API_URL", "NAMESPACE", "KEY",
                                                              "ASYNC",   "CACERT",    "SYSTEM_KEY"};
@@ -101,25 +96,16 @@ Result<void> Apply(const ConfigOption& option, const HostFacts& host, Settings& 
   return {};
 }
 
-bool NeedsDatabase(Command command) {
-  constexpr std::array kWithout = {Command::kSetup,     Command::kJoin,       Command::kMembers,
-                                   Command::kCheck,     Command::kClearHost,  Command::kPrint,
-                                   Command::kLostFound, Command::kExportLost, Command::kDeleteLost,
-                                   Command::kOpenPorts};
-  return std::ranges::find(kWithout, command) == kWithout.end();
-}
-
-/// Sets every option, except missing ones that `command` does not need.
-Result<void> ApplyAll(Command command, const HostFacts& host, Settings& settings, Config& config) {
+/// Sets every option, except missing ones that the command does not need.
+Result<void> ApplyAll(Needs needs, const HostFacts& host, Settings& settings, Config& config) {
   for (const ConfigGroup& group : ConfigGroups()) {
     for (const ConfigOption& option : group.options) {
       const bool is_given = settings.contains(option.name);
       const auto applied = Apply(option, host, settings, config);
       if (applied) continue;
       const bool dispensable = applied.error().code == Code::kNotReady ||
-                               (option.name == "SQL_URL" && !NeedsDatabase(command) &&
-                                // It would be replaced.
-                                !(is_given && command == Command::kSetup));
+                               (option.name == "SQL_URL" && needs != Needs::kDatabase &&
+                                !(is_given && needs == Needs::kGivenOptions));
       if (!dispensable) return applied;
       config.missing[std::string(option.name)] = applied.error().message;
     }
@@ -172,61 +158,25 @@ std::string Describe(const Settings& settings, const Config& config) {
   return text;
 }
 
-Result<std::optional<std::string>> ReadSystemKey(const std::string& file,
-                                                 const Environment& environment) {
-  const auto variable = environment.find(std::string(kSystemKeyVariable));
-  const bool in_environment = variable != environment.end();
-  if (file.empty() && !in_environment) return std::nullopt;
-  if (!file.empty() && in_environment) {
-    return Fail(Code::kInvalid, "--key-file and {} both specify a key: use only one of them",
-                kSystemKeyVariable);
-  }
-  std::string key = in_environment ? variable->second : "";
-  if (!in_environment) {
-    std::ifstream stream(file);
-    if (!stream) return Fail(Code::kInvalid, "cannot read {}: {}", file, std::strerror(errno));
-    std::getline(stream, key);
-  }
-  key = Trimmed(key);
-  if (key.empty()) {
-    return Fail(Code::kInvalid, "the key in {} is empty",
-                in_environment ? std::string(kSystemKeyVariable) : file);
-  }
-  return key;
-}
-
 }  // namespace
 
-Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
+Result<Invocation> ReadInvocation(const GlobalFlags& flags, Needs needs,
                                   const Environment& environment, const HostFacts& host) {
-  CommandLine line = TRY(ReadCommandLine(arguments));
-  Invocation invocation = static_cast<const Invocation&>(line);
-  if (!line.text.empty()) invocation.command = Command::kPrint;
-  const bool has_no_options =
-      line.command == Command::kProbeKvm || line.command == Command::kNoteSerials ||
-      line.command == Command::kRunDatabase || line.command == Command::kGuardDatabase ||
-      !line.listed_directory.empty();
-  if (!invocation.text.empty() || has_no_options) return invocation;
-
+  Invocation invocation;
+  if (needs == Needs::kNothing) return invocation;
   // merge() keeps existing entries, so the first source has precedence.
-  Settings settings = std::move(line.settings);
+  Settings settings = flags.settings;
   settings.merge(TRY(ReadVariables(environment)));
   for (const auto& [name, setting] : settings) invocation.given[name] = setting.text;
-  invocation.config_file = line.file.empty() ? std::string(kDefaultConfigFile) : line.file;
+  const bool names_file = !flags.config_file.empty();
+  invocation.config_file = names_file ? flags.config_file : std::string(kDefaultConfigFile);
   const auto configured = [&]() -> Result<void> {
-    settings.merge(TRY(ReadFile(invocation.config_file, !line.file.empty())));
-    TRY(ApplyAll(invocation.command, host, settings, invocation.config));
+    settings.merge(TRY(ReadFile(invocation.config_file, names_file)));
+    TRY(ApplyAll(needs, host, settings, invocation.config));
+    invocation.description = Describe(settings, invocation.config);
     return CheckTogether(invocation.config);
   }();
-  // A report must work when the options are wrong. It then shows this error among its parts.
-  if (!configured && invocation.command != Command::kReport)
-    return tl::unexpected(configured.error());
-
-  if (invocation.command == Command::kPrint) {
-    invocation.text = Describe(settings, invocation.config);
-  } else if (invocation.command == Command::kBootstrapSystemKey) {
-    invocation.system_key = TRY(ReadSystemKey(line.key_file, environment));
-  }
+  if (!configured && needs != Needs::kWhatIsReadable) return tl::unexpected(configured.error());
   return invocation;
 }
 

@@ -112,85 +112,34 @@ struct Config {
   std::set<std::string> detected;
 };
 
-enum class Command {
-  kRun,
-  kSetup,
-  kJoin,
-  kMigrate,
-  kBootstrapSystemKey,
-  kMembers,
-  kRotateClusterKey,
-  kRotateSecrets,
-  kEncrypt,
-  kBackup,
-  kRestore,
-  kCheck,
-  kNotify,
+/// Tells which options a command cannot do without.
+enum class Needs : std::uint8_t {
+  kNothing,         ///< It reads no options.
+  kWhatIsReadable,  ///< It also runs if they are wrong.
+  kOptions,         ///< SQL_URL may be missing or unusable.
+  kGivenOptions,    ///< SQL_URL may be missing, but not unusable.
   kDatabase,
-  kAddDatabase,
-  kRecoverDatabase,
-  kMoveDatabase,
-  kCloseDatabase,
-  kAdmitToDatabase,
-  kDenyDatabase,
-  kGuardDatabase,
-  kRunDatabase,
-  kLostFound,
-  kExportLost,
-  kDeleteLost,
-  kVerify,
-  kReport,
-  kOpenPorts,
-  kClearHost,
-  kNoteSerials,
-  kProbeKvm,
-  kPrint
 };
 
-/// The flags of `sf-node notify`, as they were typed.
-struct NotifyFlags {
-  std::optional<std::string> webhook, format, smtp, from, heartbeat;
-  std::vector<std::string> mail;
-  bool test = false;
+/// The text of a value, and where it was given.
+struct Setting {
+  std::string text;
+  std::string origin;
+};
+using Settings = std::map<std::string, Setting, std::less<>>;  // By the option's name.
+
+/// The flags that all commands have.
+struct GlobalFlags {
+  std::string config_file;  ///< Empty: the default one, which need not exist.
+  Settings settings = {};
 };
 
-/// The command line of one call of sf-node.
+/// The options of one run of sf-node, and where they came from.
 struct Invocation {
-  Command command = Command::kRun;
-  std::string encrypted;                    ///< For kEncrypt: "mesh" or "database".
-  bool off = false;                         ///< kEncrypt, kBackup, kNotify
-  NotifyFlags notify;                       ///< kNotify
-  bool new_authority = false;               ///< kRotateSecrets
-  Config config;                            ///< Not for commands without options.
-  std::string text;                         ///< kPrint: help, version or the settings in force.
-  bool json = false;                        ///< kMembers
-  std::string backup_file;                  ///< kBackup, kRestore; "-" is standard output or input.
-  std::string backup_folder;                ///< kBackup: --to; kSetup: --from
-  bool prune = false;                       ///< kBackup
-  bool verify = false;                      ///< kBackup
-  bool daily = false;                       ///< kBackup
-  std::optional<int> keep_days;             ///< kBackup
-  bool scheduled = false;                   ///< kBackup: the timer runs it
-  std::string listed_directory;             ///< kBackup: --list
-  bool replace = false;                     ///< kRestore
-  bool yes = false;                         ///< kSetup, kRecoverDatabase: ask nothing
-  bool dry_run = false;                     ///< kSetup
-  bool allow_plain_mesh = false;            ///< kSetup, kBootstrapSystemKey
-  bool plain = false;                       ///< kBootstrapSystemKey
-  bool open_ports = false;                  ///< kSetup, kJoin
-  std::optional<std::string> public_ports;  ///< kSetup; none: they stay as they are
-  std::string netblock;                     ///< kAdmitToDatabase, kDenyDatabase
-  std::string join_token;                   ///< kJoin; empty: it is on standard input
-  bool no_database = false;                 ///< kJoin
-  bool all = false;                         ///< kClearHost, kDeleteLost
-  bool force = false;                       ///< kClearHost
-  std::vector<std::string> entries;         ///< kExportLost, kDeleteLost
-  int disk = 0;                             ///< kExportLost
-  std::string export_file;                  ///< kExportLost
-  std::string config_file;                  ///< kSetup, kJoin, kClearHost: they write to it
-  std::map<std::string, std::string> given;  ///< kSetup, kJoin: options that are not in the file
-  std::string key_name = "bootstrap";        ///< kBootstrapSystemKey
-  std::optional<std::string> system_key;     ///< kBootstrapSystemKey; none: make one and print it.
+  Config config;
+  std::string config_file;
+  std::map<std::string, std::string> given;  ///< by flags and variables, and not by the file
+  std::string description;  ///< a table of all options with their origins, and without secrets
 };
 
 using Environment = std::map<std::string, std::string>;
@@ -198,7 +147,7 @@ using Environment = std::map<std::string, std::string>;
 /// Reads flags, SHAKENFIST_* variables, the file and the defaults. For each option, the first of
 /// these that has it counts. An unknown, invalid or contradictory setting is an error that names
 /// its place and the solution.
-Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
+Result<Invocation> ReadInvocation(const GlobalFlags& flags, Needs needs,
                                   const Environment& environment, const HostFacts& host);
 
 Environment ReadEnvironment();

@@ -76,15 +76,17 @@ Result<void> PutAuthorityBack(const Config& config, store::Store& store, const B
   return RemoveAll(KeptAuthorityPath(config));
 }
 
-}  // namespace
+struct RestoreFlags {
+  std::string file;
+  bool replace = false;
+};
 
-Result<void> RestoreDatabase(const Invocation& invocation) {
-  TRY(SetAuthorityAside(invocation.config));
-  const BackupHead head =
-      TRY(RestoreBackup(invocation.config, invocation.backup_file, invocation.replace));
-  const auto store = OpenStore(invocation.config);
-  TRY(PutAuthorityBack(invocation.config, *store, head));
-  if (IsOwnDatabase(invocation.config)) TRY(RepublishDatabase(invocation.config, *store));
+Result<void> RestoreDatabase(const Config& config, const RestoreFlags& flags) {
+  TRY(SetAuthorityAside(config));
+  const BackupHead head = TRY(RestoreBackup(config, flags.file, flags.replace));
+  const auto store = OpenStore(config);
+  TRY(PutAuthorityBack(config, *store, head));
+  if (IsOwnDatabase(config)) TRY(RepublishDatabase(config, *store));
   if (head.schema >= kFirstSchemaWithDeadlines) TRY(store::DistrustDeadlines(store->database));
   if (head.schema >= kFirstSchemaWithGroups) TRY(store->groups.DistrustMembers());
   if (!TRY(store->cluster.GetOrEmpty(store::kNotifications)).empty())
@@ -92,6 +94,20 @@ Result<void> RestoreDatabase(const Invocation& invocation) {
   fmt::print("Restored cluster {} as of {} (schema version {}). Start its nodes.\n",
              head.cluster_id, head.taken_at, head.schema);
   return {};
+}
+
+}  // namespace
+
+Command RestoreCommand() {
+  const auto flags = std::make_shared<RestoreFlags>();
+  return {
+      .name = "restore",
+      .description = "Restore a backup into an empty database. Stop all nodes first.",
+      .parameters = {{"FILE", &flags->file, "the backup; - is standard input", {.required = true}},
+                     {"--replace", &flags->replace, "drop all tables of the database first"}},
+      .run = [flags](const Invocation& invocation) {
+        return RestoreDatabase(invocation.config, *flags);
+      }};
 }
 
 }  // namespace sf

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
-/// Runs `sf-node restore`.
-Result<void> RestoreDatabase(const Invocation& invocation);
+Command RestoreCommand();
 
 }  // namespace sf

@@ -101,7 +101,7 @@ Result<void> RecordRevivedFiles(const Config& config, store::Store& store) {
 
 }  // namespace
 
-Result<Revival> PlanRevival(const Invocation& invocation) {
+Result<Revival> PlanRevival(const Invocation& invocation, const std::filesystem::path& backup) {
   // The rebuild of such an instance would delete its disks.
   const fs::path instances = invocation.config.storage_path / "instances";
   if (!RecallSecrets(invocation.config) && !ListFolder(instances).empty())
@@ -109,7 +109,7 @@ Result<Revival> PlanRevival(const Invocation& invocation) {
                 instances.string());
   Revival revival;
   std::error_code unknown;
-  revival.backup = fs::absolute(invocation.backup_folder, unknown);
+  revival.backup = fs::absolute(backup, unknown);
   if (fs::is_directory(revival.backup, unknown))
     revival.backup = TRY(BackupFolder(revival.backup).NewestBackup());
   const BackupStream file = TRY(OpenBackup(revival.backup));

@@ -22,7 +22,7 @@ struct Revival {
 };
 
 /// Checks the backup, and changes nothing.
-Result<Revival> PlanRevival(const Invocation& invocation);
+Result<Revival> PlanRevival(const Invocation& invocation, const std::filesystem::path& backup);
 void PrintRevival(const Config& config, const Revival& revival);
 
 /// Fills the storage and the empty database. The cluster then has no node, and this machine has its

@@ -256,13 +256,4 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   return SaveOutcome{backup.taken_at, CheckNoDamageIsLeft(damaged)};
 }
 
-Result<void> SaveOnce(const Invocation& invocation) {
-  const SaveRequest request{
-      .directory = invocation.backup_folder,
-      .verify = invocation.verify ? VerifyScope::kAll : VerifyScope::kKnownDamage,
-      .prune = invocation.prune};
-  return TRY(SaveCluster(invocation.config, *OpenStore(invocation.config), request))
-      .earlier_backups;
-}
-
 }  // namespace sf

@@ -35,7 +35,4 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
 /// Some file systems accept chmod, and ignore it.
 void WarnIfNotPrivate(const std::filesystem::path& backup);
 
-/// Runs `sf-node backup --to DIR`.
-Result<void> SaveOnce(const Invocation& invocation);
-
 }  // namespace sf

@@ -99,7 +99,8 @@ Result<void> TryScheduledBackup(const Config& config) {
 
 }  // namespace
 
-Result<void> EnableDailyBackup(const Invocation& invocation) {
+Result<void> EnableDailyBackup(const Invocation& invocation, const std::filesystem::path& directory,
+                               std::optional<int> keep_days, bool verify_all) {
   const Config& config = invocation.config;
   TRY(CheckCanChangeServices());
   TRY(CheckTimerHasSameOptions(invocation));
@@ -109,8 +110,8 @@ Result<void> EnableDailyBackup(const Invocation& invocation) {
   std::error_code unknown;
   const BackupSchedule schedule{
       .node = config.node_name,
-      .directory = std::filesystem::absolute(invocation.backup_folder, unknown),
-      .keep_days = invocation.keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
+      .directory = std::filesystem::absolute(directory, unknown),
+      .keep_days = keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
       // Only a successful run ends a problem.
       .enabled_at = before ? before->LastGoodTime() : std::time(nullptr),
       .has_damage = before && before->has_damage};
@@ -128,7 +129,7 @@ Result<void> EnableDailyBackup(const Invocation& invocation) {
     fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
                before->node);
   return SaveBySchedule(config, *store, schedule, setting,
-                        invocation.verify ? VerifyScope::kAll : VerifyScope::kNextShare);
+                        verify_all ? VerifyScope::kAll : VerifyScope::kNextShare);
 }
 
 Result<void> RunScheduledBackup(const Config& config) {

@@ -8,7 +8,8 @@
 namespace sf {
 
 /// Runs `sf-node backup --to DIR --daily`. The timer stays on if this first backup is incomplete.
-Result<void> EnableDailyBackup(const Invocation& invocation);
+Result<void> EnableDailyBackup(const Invocation& invocation, const std::filesystem::path& directory,
+                               std::optional<int> keep_days, bool verify_all);
 
 /// Runs `sf-node backup --scheduled`, the command of sf-backup.service.
 Result<void> RunScheduledBackup(const Config& config);

@@ -35,13 +35,6 @@ bool Admits(const Config& config, const SqlUrl::Host& host) {
   return store::Database(options).Query("SHOW STATUS LIKE 'wsrep_ready'").has_value();
 }
 
-}  // namespace
-
-Result<void> CloseNewDatabase(store::Store& store) {
-  TRY(store.cluster.AddToList(store::kDatabaseClients, kAllNodes));
-  return RequireTls();
-}
-
 Result<void> CloseDatabase(const Config& config) {
   TRY(CheckCanChangeServices());
   if (!IsOwnDatabase(config) || !HasDatabase(config))
@@ -63,17 +56,16 @@ Result<void> CloseDatabase(const Config& config) {
   return {};
 }
 
-Result<void> ChangeDatabaseClients(const Invocation& invocation) {
-  const std::string& typed = invocation.netblock;
+Result<void> ChangeDatabaseClients(const Config& config, const std::string& typed, bool admits) {
   const Netblock netblock = typed.find('/') == std::string::npos
                                 ? Netblock::Of(TRY(IpAddress::Parse(typed)))
                                 : TRY(Netblock::Parse(typed));
-  const auto store = OpenStore(invocation.config);
+  const auto store = OpenStore(config);
   const std::string list = TRY(store->cluster.GetOrEmpty(store::kDatabaseClients));
   if (list.empty())
     return Fail(Code::kConflict,
                 "the database is open to all hosts: run sudo sf-node database close first");
-  if (invocation.command == Command::kAdmitToDatabase) {
+  if (admits) {
     TRY(store->cluster.AddToList(store::kDatabaseClients, ToString(netblock)));
     fmt::print("Within 10 s, all replicas will admit {}.\n", ToString(netblock));
     return {};
@@ -87,6 +79,43 @@ Result<void> ChangeDatabaseClients(const Invocation& invocation) {
   fmt::print("Within 10 s, all replicas will refuse new connections from {}, except from nodes.\n",
              ToString(netblock));
   return {};
+}
+
+}  // namespace
+
+Command CloseDatabaseCommand() {
+  return {.name = "close",
+          .description =
+              "Admit only nodes to the database, and only with TLS. That is the default in a new "
+              "cluster.",
+          .run = [](const Invocation& invocation) { return CloseDatabase(invocation.config); }};
+}
+
+Command AdmitClientCommand() {
+  const auto netblock = std::make_shared<std::string>();
+  return {
+      .name = "admit",
+      .description = "Let other hosts reach the closed database.",
+      .parameters = {{"NETBLOCK", netblock.get(), "an address or a subnet", {.required = true}}},
+      .run = [netblock](const Invocation& invocation) {
+        return ChangeDatabaseClients(invocation.config, *netblock, /*admits=*/true);
+      }};
+}
+
+Command DenyClientCommand() {
+  const auto netblock = std::make_shared<std::string>();
+  return {.name = "deny",
+          .description = "Undo database admit.",
+          .parameters =
+              {{"NETBLOCK", netblock.get(), "as passed to database admit", {.required = true}}},
+          .run = [netblock](const Invocation& invocation) {
+            return ChangeDatabaseClients(invocation.config, *netblock, /*admits=*/false);
+          }};
+}
+
+Result<void> CloseNewDatabase(store::Store& store) {
+  TRY(store.cluster.AddToList(store::kDatabaseClients, kAllNodes));
+  return RequireTls();
 }
 
 Result<void> GuardLocalCopy() {

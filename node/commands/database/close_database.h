@@ -4,19 +4,18 @@
 #include <string>
 
 #include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 #include "node/store/store.h"
 
 // These commands decide which hosts can reach the database. See node/daemon/database_guard.h.
 namespace sf {
 
-/// Runs `sf-node database close`.
-Result<void> CloseDatabase(const Config& config);
+Command CloseDatabaseCommand();
+Command AdmitClientCommand();
+Command DenyClientCommand();
+
 /// Closes the database that `setup` has just made. It prints nothing.
 Result<void> CloseNewDatabase(store::Store& store);
-
-/// Runs `sf-node database admit` and `sf-node database deny`.
-Result<void> ChangeDatabaseClients(const Invocation& invocation);
 
 /// Loads the rules before the copy on this host starts. It reads no options, so that a typo in them
 /// does not stop the database.

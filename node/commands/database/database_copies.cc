@@ -13,6 +13,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/local_copy.h"
+#include "node/commands/database/move_database.h"
 #include "node/commands/database/new_address.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
@@ -137,13 +138,6 @@ Result<void> CheckMayGoOnAlone(const Config& config, const std::vector<Copy>& co
   return {};
 }
 
-}  // namespace
-
-bool HasOnlyCopy(const Config& config) {
-  return std::ranges::none_of(
-      AskAll(config), [&](const Copy& copy) { return copy.ready && copy.ip != config.node_ip; });
-}
-
 Result<void> ShowDatabase(const Config& config) {
   TRY(CheckHasCopies(config));
   auto copies = AskAll(config);
@@ -155,6 +149,7 @@ Result<void> ShowDatabase(const Config& config) {
   return Fail(Code::kUnavailable, "{} of {} replicas ready", ready, copies.size());
 }
 
+/// If there are enough replicas, the new one replaces one that does not respond.
 Result<void> AddDatabaseCopy(const Config& config) {
   TRY(CheckCanChangeServices());
   TRY(CheckHasCopies(config));
@@ -171,6 +166,82 @@ Result<void> AddDatabaseCopy(const Config& config) {
   }
   TRY(CopyDatabase(config, *store));
   return ShowDatabase(config);
+}
+
+/// Makes this host's replica the database, although there is no quorum. Prints what may be lost.
+Result<void> RecoverDatabase(const Config& config, bool yes) {
+  TRY(CheckCanChangeServices());
+  TRY(CheckHasCopies(config));
+  TRY(CheckReplicaAddress());
+  if (!HasDatabase(config)) {
+    return Fail(Code::kConflict, "this machine has no database replica: run this on one of {}",
+                ToText(config.sql.hosts));
+  }
+  auto copies = AskAll(config);
+  AskWaiting(copies);
+  fmt::print("{}", ToTable(copies));
+  TRY(CheckMayGoOnAlone(config, copies));
+  const auto& own = std::ranges::find(copies, config.node_ip, &Copy::ip)->at;
+  for (const Copy& copy : copies) {
+    if (copy.at && (copy.at->history == own->history || IsBehind(*copy.at, *own))) continue;
+    fmt::print("{}: {}. Changes that exist only on that replica will be lost.\n", copy.ip,
+               copy.at ? "history has diverged" : copy.state);
+  }
+  if (!yes) {
+    if (!AskYesOrNo("Continue without it?")) {
+      return Fail(Code::kConflict,
+                  "aborted, nothing was changed; pass --yes to skip the confirmation");
+    }
+    copies = AskAll(config);
+    AskWaiting(copies);
+    TRY(CheckMayGoOnAlone(config, copies));
+  }
+  TRY(BeginAlone());
+  return store::DistrustDeadlines(OpenStore(config)->database);
+}
+
+Command AddReplicaCommand() {
+  return {
+      .name = "add",
+      .description =
+          "Create a replica on this host, either an additional one or to replace one that is down.",
+      .run = [](const Invocation& invocation) { return AddDatabaseCopy(invocation.config); }};
+}
+
+Command RecoverCommand() {
+  const auto yes = std::make_shared<bool>();
+  return {.name = "recover",
+          .description = "Continue with this host's replica alone, if the others will not return.",
+          .parameters = {YesFlag(*yes)},
+          .run = [yes](const Invocation& invocation) {
+            return RecoverDatabase(invocation.config, *yes);
+          }};
+}
+
+Command PromoteCommand() {
+  Command command = RecoverCommand();
+  command.name = "promote";
+  command.description = "Another name for database recover.";
+  command.listing = Command::Listing::kOnlyInReference;
+  return command;
+}
+
+}  // namespace
+
+Command DatabaseCommand() {
+  return {.name = "database",
+          .description =
+              "List or change the replicas of the database. The first three machines of a cluster "
+              "have one.",
+          .subcommands = {AddReplicaCommand(), RecoverCommand(), MoveDatabaseCommand(),
+                          CloseDatabaseCommand(), AdmitClientCommand(), DenyClientCommand(),
+                          PromoteCommand()},
+          .run = [](const Invocation& invocation) { return ShowDatabase(invocation.config); }};
+}
+
+bool HasOnlyCopy(const Config& config) {
+  return std::ranges::none_of(
+      AskAll(config), [&](const Copy& copy) { return copy.ready && copy.ip != config.node_ip; });
 }
 
 Result<void> EncryptDatabase(const Config& config) {
@@ -205,38 +276,6 @@ Result<void> EncryptDatabase(const Config& config) {
                     TRY(store->cluster.GetOrMake(store::kDatabaseAuthority, TRY(OwnAuthority())))));
   fmt::print("All nodes will use verified TLS to the database within 10 s.\n");
   return {};
-}
-
-Result<void> RecoverDatabase(const Invocation& invocation) {
-  const Config& config = invocation.config;
-  TRY(CheckCanChangeServices());
-  TRY(CheckHasCopies(config));
-  TRY(CheckReplicaAddress());
-  if (!HasDatabase(config)) {
-    return Fail(Code::kConflict, "this machine has no database replica: run this on one of {}",
-                ToText(config.sql.hosts));
-  }
-  auto copies = AskAll(config);
-  AskWaiting(copies);
-  fmt::print("{}", ToTable(copies));
-  TRY(CheckMayGoOnAlone(config, copies));
-  const auto& own = std::ranges::find(copies, config.node_ip, &Copy::ip)->at;
-  for (const Copy& copy : copies) {
-    if (copy.at && (copy.at->history == own->history || IsBehind(*copy.at, *own))) continue;
-    fmt::print("{}: {}. Changes that exist only on that replica will be lost.\n", copy.ip,
-               copy.at ? "history has diverged" : copy.state);
-  }
-  if (!invocation.yes) {
-    if (!AskYesOrNo("Continue without it?")) {
-      return Fail(Code::kConflict,
-                  "aborted, nothing was changed; pass --yes to skip the confirmation");
-    }
-    copies = AskAll(config);
-    AskWaiting(copies);
-    TRY(CheckMayGoOnAlone(config, copies));
-  }
-  TRY(BeginAlone());
-  return store::DistrustDeadlines(OpenStore(config)->database);
 }
 
 void OfferDatabaseCopy(const Config& config) {

@@ -54,8 +54,6 @@ Result<void> MoveRows(const Config& from, store::Store& old, const Config& to) {
                      done.error().message, store::kAside, back.error().message);
 }
 
-}  // namespace
-
 Result<void> MoveDatabase(const Invocation& invocation) {
   const Config& config = invocation.config;
   const auto old = OpenStore(config);
@@ -70,13 +68,23 @@ Result<void> MoveDatabase(const Invocation& invocation) {
     if (!removed) log::Warn("{}", removed.error().message);
     return done;
   }
-  TRY(MakeNode(here, {{"SQL_URL", ToText(here.sql)}}, invocation));
+  TRY(MakeNode(here, {{"SQL_URL", ToText(here.sql)}}, invocation.config_file));
   fmt::print(
       "Moved the database to this machine. The other nodes will switch within seconds. No node "
       "uses {} any more.\n"
       "To add replicas, run sudo sf-node database add on two other nodes.\n",
       WithoutPassword(config.sql));
   return {};
+}
+
+}  // namespace
+
+Command MoveDatabaseCommand() {
+  return {.name = "move",
+          .description =
+              "Move the database from the server in SQL_URL to this host, where it can be "
+              "replicated. Running nodes switch over.",
+          .run = MoveDatabase};
 }
 
 }  // namespace sf

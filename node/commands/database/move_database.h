@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/base/result.h"
-#include "node/options/config.h"
+#include "node/options/command.h"
 
 namespace sf {
 
 /// Moves the database of a running cluster from a server of the operator to this node, as if
 /// `setup` had made it here. The other nodes follow: see node/store/database_move.h.
-Result<void> MoveDatabase(const Invocation& invocation);
+Command MoveDatabaseCommand();
 
 }  // namespace sf

@@ -264,14 +264,13 @@ Result<void> BeginNewHistory(const LocalCopy& copy, const DatabasePosition& posi
   return BecomeServer(copy, {kBegin}, position.history == kNoHistory ? "" : position.history);
 }
 
-}  // namespace
-
 Result<void> PrepareDatabaseStart() {
   TRY(InstallNextIdentity());
   log::IfFailed("creating the reserve", TRY(LocalCopy::Read()).reserve().Prepare());
   return GuardLocalCopy();
 }
 
+/// Returns without an error if this host no longer has a copy.
 Result<void> RunDatabase() {
   const LocalCopy copy = TRY(LocalCopy::Read());
   const bool was_mounted = Exists(copy.folder);
@@ -309,6 +308,26 @@ Result<void> RunDatabase() {
   TRY(RemoveAll(copy.StatePath()));
   for (const fs::path& file : ListFolder(copy.folder)) TRY(RemoveAll(file));
   return {};
+}
+
+}  // namespace
+
+Command GuardDatabaseCommand() {
+  return {.name = "guard-database",
+          .description = "Load the packet filter of the replica; for the service sf-database.",
+          .listing = Command::Listing::kInternal,
+          .needs = Needs::kNothing,
+          .run = [](const Invocation&) { return PrepareDatabaseStart(); }};
+}
+
+Command RunDatabaseCommand() {
+  constexpr int kReplaced = 3;  // see sf-database.service
+  return {.name = "run-database",
+          .description = "Run this host's replica; for the service sf-database.",
+          .listing = Command::Listing::kInternal,
+          .needs = Needs::kNothing,
+          .run = [](const Invocation&) { return RunDatabase(); },
+          .exit_status = [](const Result<void>& done) { return done ? kReplaced : 1; }};
 }
 
 }  // namespace sf

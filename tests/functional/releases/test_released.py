@@ -73,6 +73,7 @@ def surface_of(node):
     surface.update((name, fields_in(schema)) for name, schema in schemas.items())
     surface.update(verbs_of())
     surface["options"], surface["sf-node"] = words_in(node.tool("--help").stdout)
+    surface["sf-node"] += re.findall(r"(?m)^#+ `sf-node ([-\w]+)`", node.tool("--help-markdown").stdout)
     for name, labels in re.findall(r"(?m)^(\w+)(\S*)", node.client().call("GET", "/metrics")):
         surface[name] = re.findall(r'(\w+)="', labels)
     return {name: " ".join(sorted(set(words))) for name, words in surface.items()}

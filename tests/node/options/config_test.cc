@@ -10,6 +10,10 @@
 #include <sstream>
 
 #include "node/base/text.h"
+#include "node/commands/bootstrap.h"
+#include "node/commands/commands.h"
+#include "node/options/command_line.h"
+#include "node/options/config_file.h"
 #include "node/options/config_options.h"
 #include "tests/catch.h"
 
@@ -50,12 +54,29 @@ HostFacts Host() {
           .cores = 3};
 }
 
+struct Parsed : CommandLine, Invocation {
+  /// Returns the variable of a parameter.
+  template <class T>
+  T ValueOf(const std::string& name) const {
+    return *std::get<T*>(
+        std::ranges::find(command.parameters, name, &CommandParameter::name)->value);
+  }
+};
+
+Result<Parsed> Parse(const std::vector<std::string>& arguments, const Environment& environment,
+                     const HostFacts& host) {
+  const CommandLine line = TRY(ReadCommandLine(NodeCommands(), arguments, environment));
+  if (!line.help.empty()) return Parsed{line, {}};
+  const auto invocation = TRY(ReadInvocation(line.flags, line.command.needs, environment, host));
+  return Parsed{line, invocation};
+}
+
 /// Reads the options with its own file, so that a file of this host is ignored.
-Result<Invocation> Read(std::vector<std::string> arguments, const Environment& environment = {},
-                        const std::string& file = "", const HostFacts& host = Host()) {
+Result<Parsed> Read(std::vector<std::string> arguments, const Environment& environment = {},
+                    const std::string& file = "", const HostFacts& host = Host()) {
   const File written(file);
   arguments.insert(arguments.end(), {"--config", written.path()});
-  auto result = ReadInvocation(arguments, environment, host);
+  auto result = Parse(arguments, environment, host);
   if (!result) {
     // The file's name differs from run to run.
     std::string& message = result.error().message;
@@ -90,7 +111,7 @@ TEST_CASE("Config: a large host starts at most 16 guests at once") {
 TEST_CASE("Config: only the database has no default", "[config]") {
   const auto read = Read({"run", "--sql-url", Url()});
   REQUIRE(read);
-  CHECK(read->command == Command::kRun);
+  CHECK(read->command.name == "run");
   const Config& config = read->config;
   CHECK(config.sql.password == "SECRET");
   CHECK(config.node_name == "node-1");
@@ -147,15 +168,15 @@ TEST_CASE("Config: defaults that depend on another option use its given value", 
 }
 
 TEST_CASE("Config: every command is recognised", "[config]") {
-  CHECK(Read({"migrate", "--sql-url", Url()})->command == Command::kMigrate);
-  CHECK(Read({"check", "--sql-url", Url()})->command == Command::kCheck);
-  CHECK(ReadInvocation({"probe-kvm"}, {}, {})->command == Command::kProbeKvm);
+  CHECK(Read({"migrate", "--sql-url", Url()})->command.name == "migrate");
+  CHECK(Read({"check", "--sql-url", Url()})->command.name == "check");
+  CHECK(Parse({"probe-kvm"}, {}, {})->command.name == "probe-kvm");
   const auto backup = Read({"backup", "-", "--sql-url", Url()});
-  CHECK((backup->command == Command::kBackup && backup->backup_file == "-"));
+  CHECK((backup->command.name == "backup" && backup->ValueOf<std::string>("FILE") == "-"));
   const auto restore = Read({"restore", "--replace", "/a/file", "--sql-url", Url()});
-  CHECK((restore->command == Command::kRestore && restore->backup_file == "/a/file"));
-  CHECK(restore->replace);
-  CHECK_FALSE(Read({"restore", "/a/file", "--sql-url", Url()})->replace);
+  CHECK((restore->command.name == "restore" && restore->ValueOf<std::string>("FILE") == "/a/file"));
+  CHECK(restore->ValueOf<bool>("--replace"));
+  CHECK_FALSE(Read({"restore", "/a/file", "--sql-url", Url()})->ValueOf<bool>("--replace"));
   CHECK(ErrorOf({"backup"}) == "--to DIR or FILE is required; see sf-node --help");
   CHECK(ErrorOf({"backup", "a", "--prune"}) == "--prune requires --to; see sf-node --help");
   CHECK(ErrorOf({"backup", "a", "b"}) == "unknown command 'b'; see sf-node --help");
@@ -165,22 +186,48 @@ TEST_CASE("Config: every command is recognised", "[config]") {
 }
 
 TEST_CASE("Config: help names every option with its variable and default", "[config]") {
-  const auto read = ReadInvocation({"--help"}, {{"SHAKENFIST_NONSENSE", ""}}, {});
+  const auto read = Parse({"--help"}, {{"SHAKENFIST_NONSENSE", ""}}, {});
   REQUIRE(read);
-  CHECK(read->command == Command::kPrint);
   for (const ConfigGroup& group : ConfigGroups()) {
-    CHECK(read->text.find("\n" + std::string(group.title) + ":\n") != std::string::npos);
+    CHECK(read->help.find("\n" + std::string(group.title) + ":\n") != std::string::npos);
     for (const ConfigOption& option : group.options) {
-      CHECK(read->text.find("SHAKENFIST_" + std::string(option.name) + "; default:") !=
+      CHECK(read->help.find("SHAKENFIST_" + std::string(option.name) + "; default:") !=
             std::string::npos);
     }
   }
-  CHECK_THAT(read->text, Catch::Matchers::Contains("\nInternal:\n  probe-kvm "));
-  CHECK(read->text.find("\n  clear-host ") < read->text.find("\nInternal:"));
-  CHECK(ReadInvocation({"run", "--help"}, {}, {})->command == Command::kPrint);
-  CHECK_THAT(ReadInvocation({"lost-found", "export", "--help"}, {}, {})->text,
+  CHECK_THAT(read->help, Catch::Matchers::Contains("\nInternal:\n  probe-kvm "));
+  CHECK(read->help.find("\n  clear-host ") < read->help.find("\nInternal:"));
+  CHECK_THAT(Parse({"run", "--help"}, {}, {})->help, Catch::Matchers::Contains("sf-node run"));
+  CHECK_THAT(Parse({"lost-found", "export", "--help"}, {}, {})->help,
              Catch::Matchers::Contains("\n  --disk NUMBER"));
-  CHECK(ReadInvocation({"--version"}, {}, {})->text.starts_with("sf-node "));
+  CHECK(Parse({"--version"}, {}, {})->help.starts_with("sf-node "));
+}
+
+TEST_CASE("Config: second ways work, but only the reference lists them", "[config]") {
+  using Catch::Matchers::Contains;
+  CHECK(Read({"database", "promote", "--yes", "--sql-url", Url()})->ValueOf<bool>("--yes"));
+  CHECK(Read({"rotate-cluster-key", "--sql-url", Url()}));
+  CHECK_THAT(Parse({"--help"}, {}, {})->help, !Contains("rotate-cluster-key"));
+  CHECK_THAT(Parse({"database", "--help"}, {}, {})->help,
+             Contains("recover") && !Contains("promote"));
+  CHECK_THAT(Parse({"--help-markdown"}, {}, {})->help,
+             Contains("sf-node rotate-cluster-key") && Contains("sf-node database promote"));
+}
+
+TEST_CASE("Config: the parameters of a command keep their rules", "[config]") {
+  const auto notify = Read({"notify", "--mail", "a@b,c@d", "--from=", "--sql-url", Url()});
+  REQUIRE(notify);
+  CHECK(notify->ValueOf<std::vector<std::string>>("--mail").size() == 2);
+  CHECK(notify->ValueOf<std::optional<std::string>>("--from") == "");
+  CHECK_FALSE(notify->ValueOf<std::optional<std::string>>("--smtp"));
+  CHECK(ErrorOf({"backup", "--list", "/"}, {}, "not an option") == "no error");
+  CHECK(ErrorOf({"report"}, {}, "not an option") == "no error");
+  CHECK(ErrorOf({"join"}, {}, "SQL_URL=wrong") == "no error");
+  CHECK_THAT(ErrorOf({"setup"}, {}, "SQL_URL=wrong"), Catch::Matchers::Contains("invalid URL"));
+  CHECK(
+      ErrorOf({"backup", "--to", "/", "--daily", "--keep-days", "0"}).starts_with("--keep-days: "));
+  CHECK(ErrorOf({"encrypt", "disks"}).starts_with("WHAT: "));
+  CHECK(ErrorOf({"database", "add", "move"}) == "unknown command 'move'; see sf-node --help");
 }
 
 TEST_CASE("Config: a secret is refused as an argument, but can be in a file", "[config]") {
@@ -200,18 +247,17 @@ TEST_CASE("Config: a secret is refused as an argument, but can be in a file", "[
 TEST_CASE("Config: the settings in force are printed with their origin and no secret", "[config]") {
   const auto read = Read({"config", "--sql-url", Url()}, {{"SHAKENFIST_ZONE", "z"}});
   REQUIRE(read);
-  CHECK(read->command == Command::kPrint);
-  CHECK(read->text.find("mysql://sf:***@db:3306/sf") != std::string::npos);
-  CHECK(read->text.find("SECRET") == std::string::npos);
-  CHECK(read->text.find("SHAKENFIST_ZONE\n") != std::string::npos);
-  CHECK(read->text.find(" default\n") != std::string::npos);
+  CHECK(read->description.find("mysql://sf:***@db:3306/sf") != std::string::npos);
+  CHECK(read->description.find("SECRET") == std::string::npos);
+  CHECK(read->description.find("SHAKENFIST_ZONE\n") != std::string::npos);
+  CHECK(read->description.find(" default\n") != std::string::npos);
 }
 
 TEST_CASE("Config: the initial file has every option with its default", "[config]") {
-  const auto printed = ReadInvocation({"config", "--defaults"}, {}, {});
+  const auto printed = Parse({"config", "--defaults"}, {}, {});
   REQUIRE(printed);
-  CHECK(printed->command == Command::kPrint);
-  std::string file = printed->text;
+  CHECK(printed->command.needs == Needs::kNothing);
+  std::string file = DefaultFile();
   for (const ConfigGroup& group : ConfigGroups()) {
     for (const ConfigOption& option : group.options) {
       const std::string line = "\n#" + std::string(option.name) + "=";
@@ -224,7 +270,7 @@ TEST_CASE("Config: the initial file has every option with its default", "[config
   const auto none = Read({"config"}, {{"SHAKENFIST_SQL_URL", Url()}});
   REQUIRE(all);
   REQUIRE(none);
-  CHECK(ValuesIn(all->text) == ValuesIn(none->text));
+  CHECK(ValuesIn(all->description) == ValuesIn(none->description));
 }
 
 TEST_CASE("Config: every option accepts other common spellings", "[config]") {
@@ -250,7 +296,7 @@ TEST_CASE("Config: every option accepts other common spellings", "[config]") {
   const auto none = Read({"config"}, {{"SHAKENFIST_SQL_URL", Url()}});
   REQUIRE(all);
   REQUIRE(none);
-  CHECK(ValuesIn(all->text) == ValuesIn(none->text));
+  CHECK(ValuesIn(all->description) == ValuesIn(none->description));
 }
 
 TEST_CASE("Config: an unknown option is an error that names the nearest one", "[config]") {
@@ -300,10 +346,10 @@ TEST_CASE("Config: an invalid file is an error that names the line", "[config]")
   CHECK(ErrorOf({"run"}, {}, "ZONE=a\n\nZONE=b\n").starts_with("FILE:3: ZONE is already set at "));
   CHECK(ErrorOf({"run", "--sql-url", Url()}, {}, "ZONE=a b\n")
             .starts_with("FILE:1: ZONE: 'a b' is not"));
-  const auto missing = ReadInvocation({"run", "--config", "/nonexistent/node.conf"}, {}, Host());
+  const auto missing = Parse({"run", "--config", "/nonexistent/node.conf"}, {}, Host());
   REQUIRE_FALSE(missing);
   CHECK(missing.error().message == "cannot read /nonexistent/node.conf: No such file or directory");
-  CHECK_FALSE(ReadInvocation({"run", "--sql-url", Url(), "--config", "/tmp"}, {}, Host()));
+  CHECK_FALSE(Parse({"run", "--sql-url", Url(), "--config", "/tmp"}, {}, Host()));
 }
 
 TEST_CASE("Config: a value out of range is an error that names where it came from", "[config]") {
@@ -402,11 +448,11 @@ TEST_CASE("Config: commands that need no database ask for none", "[config]") {
     CAPTURE(command);
     const auto without = Read({command});
     REQUIRE(without);
-    if (without->command != Command::kPrint) CHECK(without->config.missing.contains("SQL_URL"));
+    CHECK(without->config.missing.contains("SQL_URL"));
     CHECK(Read({command}, {}, "SQL_URL=/run/credentials/sf-node.service/sql-url\n"));
     CHECK(Read({command, "--sql-url", Url()})->config.missing.empty());
   }
-  CHECK_THAT(Read({"config"})->text, Catch::Matchers::Contains("SQL_URL is not set"));
+  CHECK_THAT(Read({"config"})->description, Catch::Matchers::Contains("SQL_URL is not set"));
   for (const char* command : {"run", "migrate", "bootstrap-system-key", "rotate-cluster-key"}) {
     CHECK_THAT(ErrorOf({command}), Catch::Matchers::StartsWith("SQL_URL is not set"));
     CHECK_THAT(ErrorOf({command}, {}, "SQL_URL=/run/credentials/sf-node.service/sql-url\n"),
@@ -458,13 +504,13 @@ TEST_CASE("Config: the system key comes from the environment or a file, never fr
   };
   const auto made = read({}, {});
   REQUIRE(made);
-  CHECK(made->command == Command::kBootstrapSystemKey);
-  CHECK(made->key_name == "bootstrap");
-  CHECK_FALSE(made->system_key);
-  CHECK(read({"--key-name", "ci", "--key-file", key.path()}, {})->system_key == "k3y-from-file");
-  CHECK(read({"--key-name", "ci"}, {})->key_name == "ci");
+  CHECK(made->command.name == "bootstrap-system-key");
+  CHECK(made->ValueOf<std::string>("--key-name") == "bootstrap");
+  CHECK_FALSE(ReadSystemKey("", {}).value());
+  CHECK(ReadSystemKey(key.path(), {}).value() == "k3y-from-file");
+  CHECK(read({"--key-name", "ci"}, {})->ValueOf<std::string>("--key-name") == "ci");
   const Environment environment = {{"SHAKENFIST_SYSTEM_KEY", "from-env"}};
-  CHECK(read({}, environment)->system_key == "from-env");
+  CHECK(ReadSystemKey("", environment).value() == "from-env");
   CHECK(read({"--key-file", key.path()}, environment).error().message ==
         "--key-file and SHAKENFIST_SYSTEM_KEY both specify a key: use only one of them");
   CHECK_FALSE(read({"--key-file", empty.path()}, {}));

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/options/command.h"
+
+namespace sf {
+
+Command BackupCommand();
+
+}  // namespace sf
