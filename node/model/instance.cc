@@ -111,6 +111,11 @@ double StopTimeOf(const Instance& instance) {
   return is_live && instance.power_wanted ? instance.stop_at : 0;
 }
 
+bool IsOverdue(const Instance& instance, double now) {
+  return !IsEnding(instance.state) && instance.power_wanted && instance.stop_at > 0 &&
+         instance.stop_at <= now;
+}
+
 bool MayRun(const Instance& instance) {
   if (instance.lost_from) return instance.power_wanted;
   return IsUnderConstruction(instance.state) ||

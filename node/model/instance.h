@@ -181,6 +181,9 @@ Creation CreationOf(const Instance& instance);
 /// When its node will stop it, in seconds since the epoch by the database's clock. 0 if it has no
 /// stop time, or is not meant to run.
 double StopTimeOf(const Instance& instance);
+/// Whether it is meant to run, and its stop time is not after `now`. A failed instance counts,
+/// because it may return with its node.
+bool IsOverdue(const Instance& instance, double now);
 
 /// Whether its guest runs, or may run unnoticed.
 bool MayRun(const Instance& instance);

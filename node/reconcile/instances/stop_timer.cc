@@ -16,8 +16,7 @@ Result<void> StopTimer::OnHeartbeat(const store::FreshRows& rows, Clock::time_po
   bool has_overdue = false;
   std::map<InstanceId, double> stop_times;
   for (const auto& [id, instance] : rows->instances) {
-    if (instance->node != options_.self || !instance->power_wanted) continue;
-    if (instance->stop_at == 0 || instance->stop_at > rows->as_of) continue;
+    if (instance->node != options_.self || !IsOverdue(*instance, rows->as_of)) continue;
     has_overdue = true;
     if (instance->state == InstanceState::kCreated) stop_times.emplace(id, instance->stop_at);
   }
