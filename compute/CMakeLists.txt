@@ -20,7 +20,6 @@ sf_library(sf_compute
   native_io.cc
   pci_host.cc
   platform.cc
-  power_control.cc
   probe_guest.cc
   process_usage.cc
   screen.cc

@@ -57,9 +57,9 @@ DiskView ToView(const InstanceDisk& disk) {
           .snapshot_ignores = disk.type == "cdrom"};
 }
 
-std::optional<LoginView> ToView(const LoginFacts& login, const std::string& power_state) {
+std::optional<LoginView> ToView(const LoginFacts& login, PowerState power_state) {
   if (!login.boot) return std::nullopt;
-  const bool runs = power_state == "on" || power_state == "paused";
+  const bool runs = power_state == PowerState::kOn || power_state == PowerState::kPaused;
   return LoginView{.user = IfSet(login.user),
                    .host_keys = FindHostKeys(login.host_keys),
                    .boot = runs ? *login.boot : BootState::kUnknown,
@@ -103,12 +103,14 @@ InstanceView View(const Instance& instance) {
   view.has_agent = spec.has_agent;
   view.has_password = !spec.password_hash.empty();
   view.disk_total_gb = DiskTotalGb(instance);
-  view.login = ToView(instance.login, instance.power_state);
+  // After a restore, every instance shows its state from the backup until its node reports.
+  view.power_state =
+      instance.power_state == PowerState::kUnknown ? PowerState::kOn : instance.power_state;
+  view.login = ToView(instance.login, view.power_state);
   view.agent_state = instance.agent.state;
   view.agent_start_time = IfSet(instance.agent.start_time);
   view.agent_system_boot_time = IfSet(instance.agent.system_boot_time);
   view.node = instance.node.value;
-  view.power_state = FromName<PowerState>(instance.power_state).value_or(PowerState::kOff);
   view.state = instance.state;
   view.status = StatusOf(view.state, view.power_state, !instance.error_message.empty());
   view.error_message = IfSet(instance.error_message);

@@ -55,8 +55,8 @@ bool IsAgentExpected(const store::Picture& rows, const std::string& uuid) {
   const Instance& instance = *found->second;
   if (!HasAgentChannel(instance.spec.side_channels)) return false;
   if (instance.state != InstanceState::kCreated) return IsUnderConstruction(instance.state);
-  return !instance.agent.ready() && instance.power_state != "off" &&
-         instance.power_state != "paused";
+  return !instance.agent.ready() && instance.power_state != PowerState::kOff &&
+         instance.power_state != PowerState::kPaused;
 }
 
 bool HasStaleWarning(const http::Response& response) {

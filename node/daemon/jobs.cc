@@ -95,11 +95,11 @@ Result<void> Daemon::Heartbeat() {
   (void)core_.workers.Submit("database pings", [this] { core_.store->database.KeepAlive(); });
   if (!done || !rows) {
     leases_.Reset();
-    guests_.stop_timer.OnOutage();
+    guests_.power.OnOutage();
     return done;
   }
   networks_.voice.OnHeartbeat(sent, *rows);
-  log::IfFailed("postponing stop times", guests_.stop_timer.OnHeartbeat(*rows, sent));
+  log::IfFailed("postponing stop times", guests_.power.OnHeartbeat(*rows, sent));
   // Leases are not cached, because their renewals are far more frequent than all other changes.
   const bool has_leases =
       std::ranges::any_of((*rows)->instances, [](const auto& row) { return row.second->leased; });
@@ -226,7 +226,7 @@ Result<void> Daemon::TendFiles() {
 
 Result<void> Daemon::Maintain() {
   core_.accelerator->Choose();
-  guests_.builder.ForgetOldKills();
+  guests_.power.ForgetOldKills();
   malloc_trim(0);  // Returns memory to the host that was needed only at peak times.
   const auto freed = files_.shelf.MakeRoom();
   // The other steps run only if the database is that of this cluster.

@@ -4,7 +4,6 @@
 #include "compute/process_usage.h"
 #include "node/api/forwarding/peer_health.h"
 #include "node/base/number.h"
-#include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
 #include "node/control/groups/group_members.h"
@@ -41,26 +40,6 @@ notify::Notifier::Options NotifierOptions(Core& core, api::Context& context) {
                 return notify::Deliver(targets, kind, message, {core.config.zone, core.self.value},
                                        core.jobs.stop_token());
               }};
-}
-
-compute::PowerControl::Options ToPowerOptions(Core& core, compute::Hypervisor& hypervisor) {
-  const auto is_shutting_down = [&core](const InstanceId& id) {
-    const auto instance = core.store->instances.Find(id);
-    return instance && instance->agent.state == kAgentStopped;
-  };
-  const auto record_ignored = [&core](const InstanceId& id, compute::PowerRequest request) {
-    const char* const wish = request == compute::PowerRequest::kReboot ? "reboot" : "shut down";
-    (void)core.store->events.Add(
-        {.object_type = "instance",
-         .object = id.value,
-         .message =
-             fmt::format("the guest has ignored the request to {}; the node gave up", wish)});
-  };
-  return {.hypervisor = hypervisor,
-          .workers = core.workers,
-          .is_shutting_down = is_shutting_down,
-          .on_ignored = record_ignored,
-          .period = compute::PowerControl::kRepeatPeriod / TestSpeedup()};
 }
 
 /// The file was checked at the start.
@@ -213,6 +192,17 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                .flush = std::bind_front(&reconcile::Agents::Flush, &agents),
                .templates = core.templates,
                .metrics = core.metrics}),
+      power(
+          {.settings = host,
+           .requests_directory = fmt::format("/run/sf-power/{:.8}-{}", core.cluster_id, core.self),
+           .store = *core.store,
+           .rows = core.rows,
+           .hypervisor = hypervisor,
+           .builder = builder,
+           .shelf = files.shelf,
+           .workers = core.workers,
+           .metrics = core.metrics,
+           .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents)}),
       snapshot_taker({.settings = host,
                       .shelf = files.shelf,
                       .store = *core.store,
@@ -234,6 +224,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                   .hypervisor = hypervisor,
                   .cache = files.cache,
                   .builder = builder,
+                  .power = power,
                   .disposal = files.disposal,
                   .fetcher = files.fetcher,
                   .snapshot_taker = snapshot_taker,
@@ -242,24 +233,14 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                   .limits = core.limits,
                   .metrics = core.metrics,
                   .report = std::move(report)}),
-      power(ToPowerOptions(core, hypervisor)),
-      stop_timer({.self = core.self,
-                  .store = *core.store,
-                  .rows = core.rows,
-                  .hypervisor = hypervisor,
-                  .power = power,
-                  .workers = core.workers,
-                  .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents)}),
       local({.self = core.self,
              .instances_folder = host.instances_folder,
              .screen_host = ScreenHost(core.config),
              .store = *core.store,
              .hypervisor = hypervisor,
-             .power = power,
              .blobs = files.blobs,
              .workers = core.workers,
-             .prepare = std::bind_front(&reconcile::InstanceBuilder::PrepareStart, &builder),
-             .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents),
+             .request_power = std::bind_front(&reconcile::PowerKeeper::Request, &power),
              .own_addresses = &ReadOwnAddresses}) {
   hypervisor.OnStart(std::bind_front(&reconcile::BuildCheck::NoteStart, &build_check));
 }

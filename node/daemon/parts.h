@@ -23,7 +23,7 @@
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
 #include "node/reconcile/images/replica_repair.h"
-#include "node/reconcile/instances/stop_timer.h"
+#include "node/reconcile/instances/power_keeper.h"
 #include "node/reconcile/networks/connection_keeper.h"
 #include "node/reconcile/networks/ipv6_keeper.h"
 #include "node/reconcile/networks/lan_watch.h"
@@ -126,12 +126,11 @@ struct GuestParts {
   const reconcile::HostSettings host;
   reconcile::Agents agents;
   reconcile::InstanceBuilder builder;
+  reconcile::PowerKeeper power;
   reconcile::SnapshotTaker snapshot_taker;
   compute::SelfTest self_test;
   reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
-  compute::PowerControl power;
-  reconcile::StopTimer stop_timer;
   api::LocalInstances local;
 };
 

@@ -167,7 +167,7 @@ void Daemon::AddJobs() {
               [this] { return networks_.addresses.Probe(); });
   jobs_.Every(1s,
               {.name = "power requests",
-               .when = [this] { return guests_.power.HasPending(); },
+               .when = [this] { return guests_.power.HasDueRequests(); },
                .needs_database = false},
               WithoutResult([this] { guests_.power.Tick(); }));
   // The files of a node that is down get new replicas after some time.

@@ -38,7 +38,7 @@ bool IsThere(const Instance& instance) {
 }
 
 bool Serves(const Instance& member) {
-  return member.state == InstanceState::kCreated && member.power_state == "on" &&
+  return member.state == InstanceState::kCreated && member.power_state == PowerState::kOn &&
          member.member.ready;
 }
 
@@ -59,7 +59,10 @@ std::string WhyNotServing(const Group& group, const Instance& member) {
     return fmt::format("{} is being {} on {}", name, IsThere(member) ? "built" : "deleted",
                        member.node);
   }
-  if (member.power_state != "on") return fmt::format("{} is {}", name, member.power_state);
+  if (member.power_state == PowerState::kUnknown)
+    return fmt::format("{} has not been confirmed by {} since the restore", name, member.node);
+  if (member.power_state != PowerState::kOn)
+    return fmt::format("{} is {}", name, ToString(member.power_state));
   if (const auto port = ReadyPort(group.ready))
     return fmt::format("{} is not accepting connections on port {}", name, *port);
   return name + (group.ready == "agent" ? ": agent is not responding" : " has just started");

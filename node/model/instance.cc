@@ -119,7 +119,8 @@ bool IsOverdue(const Instance& instance, double now) {
 bool MayRun(const Instance& instance) {
   if (instance.lost_from) return instance.power_wanted;
   return IsUnderConstruction(instance.state) ||
-         (instance.was_built() && (instance.power_wanted || instance.power_state != "off"));
+         (instance.was_built() &&
+          (instance.power_wanted || instance.power_state != PowerState::kOff));
 }
 
 bool CanBeRevived(const Instance& instance) {
@@ -145,8 +146,8 @@ bool TakesRoom(const Instance& instance) {
 }
 
 bool IsReleased(const Instance& instance) {
-  return instance.releases_capacity && !instance.power_wanted && instance.power_state != "on" &&
-         instance.power_state != "paused";
+  return instance.releases_capacity && !instance.power_wanted &&
+         instance.power_state != PowerState::kOn && instance.power_state != PowerState::kPaused;
 }
 
 bool ClaimsCpus(const Instance& instance) {

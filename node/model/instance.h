@@ -134,10 +134,10 @@ struct Instance {
   NodeId node;
   InstanceState state = InstanceState::kInitial;
   std::string error_message;
-  std::optional<InstanceState> lost_from = {};  ///< its state before its node was lost
-  bool power_wanted = true;                     ///< false after its owner switched it off
-  bool pause_wanted = false;                    ///< its owner has paused it
-  std::string power_state = "initial";          ///< as its node last saw it
+  std::optional<InstanceState> lost_from = {};    ///< its state before its node was lost
+  bool power_wanted = true;                       ///< false after its owner switched it off
+  bool pause_wanted = false;                      ///< its owner has paused it
+  PowerState power_state = PowerState::kInitial;  ///< as its node last saw it
   AgentFacts agent = {};
   LoginFacts login = {};
   int console_port = 0;
@@ -162,7 +162,7 @@ struct Instance {
   /// Whether it gives back its CPUs and memory while it is stopped: see IsReleased().
   bool releases_capacity = false;
 
-  bool was_built() const { return power_state != "initial"; }
+  bool was_built() const { return power_state != PowerState::kInitial; }
   /// Whether it was restored without a start, and nobody has switched it on since.
   bool has_never_run() const { return spec.created_stopped && power_ons == 0; }
   bool is_unfinished_undo() const { return !was_built() && !disks_from.empty(); }

@@ -19,10 +19,11 @@ sf_library(sf_reconcile
   images/snapshot_taker.cc
   instances/due_instances.cc
   instances/instance_builder.cc
-  instances/instance_power.cc
   instances/instance_removal.cc
   instances/nvram.cc
-  instances/stop_timer.cc
+  instances/pending_requests.cc
+  instances/power_keeper.cc
+  instances/power_plan.cc
   job_places.cc
   lost_nodes.cc
   networks/address_watch.cc

@@ -12,8 +12,9 @@ bool HasItsImages(const Instance& instance, const Actual& actual) {
   });
 }
 
-bool IsHere(const InstanceId& id, const Actual& actual) {
-  return actual.domains.contains(id) || actual.folders.contains(id);
+/// A group's member with published ports still serves its clients for a moment after its deletion.
+bool IsDraining(const Instance& instance, const Desired& desired) {
+  return instance.state == InstanceState::kDeleteWait && instance.delete_at > desired.as_of;
 }
 
 bool IsUnverifiedRestore(const Instance& instance, const Actual& actual) {
@@ -43,9 +44,9 @@ bool HoldsOldDisks(const Instance& successor, const Actual& actual) {
 bool MayBeBuilt(const Instance& instance, const Actual& actual) {
   if (!instance.waits_for_node.empty()) return false;
   // An undo takes the disks from lost-found, where they are about to go.
-  if (IsHere(instance.disks_from, actual)) return false;
+  if (actual.Has(instance.disks_from)) return false;
   const InstanceId& old = instance.spec.replaces;
-  return instance.spec.keeps_old_disks ? !actual.domains.contains(old) : !IsHere(old, actual);
+  return instance.spec.keeps_old_disks ? !actual.domains.contains(old) : !actual.Has(old);
 }
 
 /// For the instances that have something on this host, but no row.
@@ -53,6 +54,8 @@ void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action
   std::set<InstanceId> strays = actual.folders;
   for (const auto& [id, domain] : actual.domains) strays.insert(id);
   for (const Instance& instance : desired.instances) strays.erase(instance.uuid);
+  // Otherwise, a node with another name than before would remove all its instances.
+  for (const InstanceId& id : desired.placed_elsewhere) strays.erase(id);
 
   std::set<InstanceId> left_by_failures;
   for (const Instance& successor : desired.successors) {
@@ -90,31 +93,31 @@ void PlanUndos(const Desired& desired, const Actual& actual, std::vector<Action>
 }
 
 /// For a built instance: its domain should exist, and its row should have the domain's state.
-void PlanBuilt(const Instance& instance, const Actual& actual, std::vector<Action>& actions) {
-  const auto found = actual.domains.find(instance.uuid);
-  if (found == actual.domains.end()) {
-    if (instance.power_wanted) actions.emplace_back(StartInstance{instance.uuid});
-    return;
+void PlanBuilt(const Instance& instance, const Desired& desired, const Actual& actual,
+               std::vector<Action>& actions) {
+  PowerFacts facts{.row_is_stale = desired.is_stale};
+  if (actual.domains.contains(instance.uuid)) facts.domain = actual.domains.at(instance.uuid);
+  if (facts.domain && std::ranges::count(instance.interfaces, "initial", &Interface::state) > 0) {
+    if (!desired.is_stale) actions.emplace_back(PlugInterfaces{instance.uuid});
+  } else if (const PowerAction action = NextPowerAction(instance, facts);
+             action != PowerAction::kNone) {
+    actions.emplace_back(PowerStep{instance.uuid, action});
   }
-  const ActualDomain& domain = found->second;
-  const bool off_on_purpose = !domain.running && domain.off_on_purpose;
-  if (std::ranges::count(instance.interfaces, "initial", &Interface::state) > 0) {
-    actions.emplace_back(PlugInterfaces{instance.uuid});
-  } else if (!domain.running && !off_on_purpose && instance.power_wanted) {
-    actions.emplace_back(StartInstance{instance.uuid});
-  } else if (domain.running && !instance.power_wanted) {
-    actions.emplace_back(StopInstance{instance.uuid});
-  } else if (domain.is_stalled && !instance.pause_wanted) {
-    actions.emplace_back(ResumeInstance{instance.uuid});
-  } else if (domain.power_state != instance.power_state ||
-             (off_on_purpose && instance.power_wanted)) {
-    actions.emplace_back(RecordPower{instance.uuid});
+}
+
+/// Stale rows are only used to start guests again whose disks are here.
+std::vector<Action> PlanWithoutDatabase(const Desired& desired, const Actual& actual) {
+  std::vector<Action> actions;
+  for (const Instance& instance : desired.instances) {
+    if (actual.folders.contains(instance.uuid)) PlanBuilt(instance, desired, actual, actions);
   }
+  return actions;
 }
 
 }  // namespace
 
 std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
+  if (desired.is_stale) return PlanWithoutDatabase(desired, actual);
   std::vector<Action> actions;
   for (const NeededImage& image : desired.images) {
     if (IsLeftToVerification(image.url, desired, actual)) continue;
@@ -137,9 +140,10 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
           actions.emplace_back(BuildInstance{instance.uuid});
         }
         break;
-      case InstanceState::kCreated: PlanBuilt(instance, actual, actions); break;
+      case InstanceState::kCreated: PlanBuilt(instance, desired, actual, actions); break;
       case InstanceState::kDeleteWait:
-        actions.emplace_back(RemoveInstance{instance.uuid, /*has_row=*/true});
+        if (!IsDraining(instance, desired))
+          actions.emplace_back(RemoveInstance{instance.uuid, /*has_row=*/true});
         break;
       case InstanceState::kError:
         // Other errors need a decision of the owner.
@@ -150,7 +154,7 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
   }
   for (const InstanceId& id : desired.snapshots) {
     const auto domain = actual.domains.find(id);
-    const bool running = domain != actual.domains.end() && domain->second.running;
+    const bool running = domain != actual.domains.end() && domain->second.running();
     actions.emplace_back(TakeSnapshots{id, running});
   }
   PlanStrays(desired, actual, actions);
@@ -158,10 +162,12 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
   return actions;
 }
 
-bool WaitsForAnotherNode(const Desired& desired, const Actual& actual) {
+bool IsWaiting(const Desired& desired, const Actual& actual) {
+  const auto is_draining = [&](const Instance& instance) { return IsDraining(instance, desired); };
+  if (std::ranges::any_of(desired.instances, is_draining)) return true;
   return std::ranges::any_of(desired.successors, [&](const Instance& successor) {
     if (successor.node != desired.self)
-      return HoldsOldDisks(successor, actual) && IsHere(successor.spec.replaces, actual);
+      return HoldsOldDisks(successor, actual) && actual.Has(successor.spec.replaces);
     return IsUnderConstruction(successor.state) && !successor.waits_for_node.empty() &&
            successor.waits_for_node != desired.self;
   });

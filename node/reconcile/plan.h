@@ -9,6 +9,7 @@
 
 #include "node/base/id.h"
 #include "node/model/instance.h"
+#include "node/reconcile/instances/power_plan.h"
 
 namespace sf::reconcile {
 
@@ -30,16 +31,11 @@ struct Desired {
   NodeId self = {};
   /// Instances on any node are offered these predecessors, whose disks this node should have.
   std::vector<UndoOffer> undos = {};
-  double now = 0;  ///< by the database's clock; 0 while nothing may expire
-};
-
-/// A domain in libvirt.
-struct ActualDomain {
-  std::string power_state;  ///< "on", "off", "paused" or "crashed"
-  bool running = false;     ///< on or paused
-  /// Switched off by its guest or owner, and not because QEMU or the host failed.
-  bool off_on_purpose = false;
-  bool is_stalled = false;  ///< paused, because the disk of the host is full
+  double now = 0;    ///< by the database's clock; 0 while nothing may expire
+  double as_of = 0;  ///< when the rows were read, by the same clock
+  /// The instances that have something on this host, although their rows name another node.
+  std::set<InstanceId> placed_elsewhere = {};
+  bool is_stale = false;  ///< The rows are from the cache, because the database is unavailable.
 };
 
 /// The present state of this host, read from libvirt and the disk in the present pass.
@@ -52,6 +48,8 @@ struct Actual {
   double at = 0;                       ///< when the pass began
   std::vector<std::string> cached;     ///< BlobShelf::Names(), for others to know; not for Plan()
   std::set<InstanceId> verified = {};  ///< restores whose files were found good
+
+  bool Has(const InstanceId& id) const { return domains.contains(id) || folders.contains(id); }
 };
 
 struct FetchImage {
@@ -67,10 +65,11 @@ struct BuildInstance {
   InstanceId id;
   auto operator<=>(const BuildInstance&) const = default;
 };
-/// Starts a built instance again whose host or QEMU failed. Its disks stay as they are.
-struct StartInstance {
+/// NextPowerAction() has found that the domain of a built instance and its row disagree.
+struct PowerStep {
   InstanceId id;
-  auto operator<=>(const StartInstance&) const = default;
+  PowerAction action = PowerAction::kNone;
+  auto operator<=>(const PowerStep&) const = default;
 };
 /// Plugs in the interfaces that were added to the row of a built instance.
 struct PlugInterfaces {
@@ -90,25 +89,6 @@ struct RetireInstance {
   InstanceId id;
   InstanceId successor;
   auto operator<=>(const RetireInstance&) const = default;
-};
-
-/// Switches off an instance that still runs although its owner has switched it off: the daemon died
-/// in between.
-struct StopInstance {
-  InstanceId id;
-  auto operator<=>(const StopInstance&) const = default;
-};
-/// Reports a stalled guest, and lets it go on when there is room again.
-struct ResumeInstance {
-  InstanceId id;
-  auto operator<=>(const ResumeInstance&) const = default;
-};
-/// Records the domain's power state, read when the job runs, because it may have changed since the
-/// plan. If the instance was switched off on purpose, also records that its owner wants it off:
-/// libvirtd forgets the reason when it restarts, and the instance would be started again.
-struct RecordPower {
-  InstanceId id;
-  auto operator<=>(const RecordPower&) const = default;
 };
 
 /// The instance was declared lost while this node was silent. First its row is restored, and the
@@ -137,9 +117,9 @@ struct TakeSnapshots {
   auto operator<=>(const TakeSnapshots&) const = default;
 };
 
-using Action = std::variant<FetchImage, VerifyRestore, BuildInstance, StartInstance, PlugInterfaces,
-                            RemoveInstance, RetireInstance, StopInstance, ResumeInstance,
-                            RecordPower, TakeBackInstance, PutBackDisks, EndUndo, TakeSnapshots>;
+using Action = std::variant<FetchImage, VerifyRestore, BuildInstance, PowerStep, PlugInterfaces,
+                            RemoveInstance, RetireInstance, TakeBackInstance, PutBackDisks, EndUndo,
+                            TakeSnapshots>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.
@@ -147,7 +127,7 @@ using Action = std::variant<FetchImage, VerifyRestore, BuildInstance, StartInsta
 /// Both arguments must be complete: a row that could not be read would look like a deleted one.
 std::vector<Action> Plan(const Desired& desired, const Actual& actual);
 
-/// Whether a replacement waits for a step of another node, which sends no hint.
-bool WaitsForAnotherNode(const Desired& desired, const Actual& actual);
+/// Whether an action waits for something that sends no hint: a step of another node, or a time.
+bool IsWaiting(const Desired& desired, const Actual& actual);
 
 }  // namespace sf::reconcile

@@ -83,13 +83,6 @@ bool IsForStray(const Action& action) {
   return remove != nullptr && !remove->has_row;
 }
 
-/// Whether `action` removes an instance that still answers its clients.
-bool TakesLeave(const Action& action, const store::Picture& rows) {
-  const auto* const remove = std::get_if<RemoveInstance>(&action);
-  return remove != nullptr && remove->has_row &&
-         rows.instances.at(remove->id)->delete_at > rows.as_of;
-}
-
 }  // namespace
 
 Reconciler::Reconciler(Options options)
@@ -101,6 +94,7 @@ Reconciler::Reconciler(Options options)
       hypervisor_(options.hypervisor),
       cache_(options.cache),
       builder_(options.builder),
+      power_(options.power),
       disposal_(options.disposal),
       fetcher_(options.fetcher),
       snapshot_taker_(options.snapshot_taker),
@@ -110,9 +104,9 @@ Reconciler::Reconciler(Options options)
       gathering_(options.loop, options.workers, "reconcile", kPeriodTicks,
                  [this] { return [this, found = Gather()] { OnGathered(found); }; }),
       builds_(options.limits.builds),
-      removals_(options.limits.removals),
       fetches_(options.limits.fetches),
-      snapshots_(options.limits.snapshots) {
+      snapshots_(options.limits.snapshots),
+      short_jobs_(options.limits.removals) {
   options.metrics.Counter(
       "shakenfist_reconcile_passes_total",
       "Comparisons of what there is with what should be; failed: not all of it could be read.",
@@ -137,10 +131,8 @@ void Reconciler::Stop() {
 Result<Actual> Reconciler::Look() const {
   Actual actual;
   actual.at = images::UnixNow();
-  for (const auto& [id, state] : TRY(hypervisor_.List())) {
-    actual.domains[id] = {std::string(ToString(state.power)), !IsOff(state),
-                          state.by_guest_or_owner, state.is_stalled};
-  }
+  for (const auto& [id, state] : TRY(hypervisor_.List()))
+    actual.domains[id] = ToActualDomain(state);
   actual.folders = TRY(ReadFolders(settings_.instances_folder));
   Disposal::Aside aside = disposal_.SetAside();
   actual.set_aside = std::move(aside.all);
@@ -151,14 +143,18 @@ Result<Actual> Reconciler::Look() const {
   return actual;
 }
 
-Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Actual& actual) const {
+Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Actual& actual,
+                                           bool is_stale) const {
   Comparison found{.desired = {}, .actual = actual, .actions = {}};
   Desired& desired = found.desired;
   desired.instances = store::Records(rows.List({.node = settings_.self}));
   desired.snapshots = rows.tasks.snapshots;
   desired.self = settings_.self;
   desired.now = expiry_.Allows(rows) ? rows.as_of : 0;
+  desired.as_of = rows.as_of;
+  desired.is_stale = is_stale;
   for (const auto& [id, instance] : rows.instances) {
+    if (instance->node != settings_.self && actual.Has(id)) desired.placed_elsewhere.insert(id);
     if (!instance->spec.replaces.empty() && !instance->was_built())
       desired.successors.push_back(*instance);
     if (instance->undo.node == settings_.self && !IsEnding(instance->state))
@@ -169,14 +165,7 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
     if (IsUsable(cache_, image.url, actual.at)) found.actual.images.insert(image.url);
   }
   found.actions = Plan(desired, found.actual);
-  // A node with another name than before would take all its instances for strays.
-  std::erase_if(found.actions, [&rows](const Action& action) {
-    return IsForStray(action) && rows.instances.contains(std::get<RemoveInstance>(action).id);
-  });
-  found.waits =
-      std::erase_if(found.actions,
-                    [&rows](const Action& action) { return TakesLeave(action, rows); }) > 0 ||
-      WaitsForAnotherNode(desired, actual);
+  found.waits = IsWaiting(desired, actual);
   return found;
 }
 
@@ -212,18 +201,10 @@ Result<Reconciler::Comparison> Reconciler::Gather() {
   return Compare(*newer, actual);
 }
 
-// The remembered rows may be out of date, so they are only used to start guests again. Members of
-// groups wait, because others may have their addresses by now.
 Result<Reconciler::Comparison> Reconciler::WithoutDatabase(const Actual& actual,
                                                            const Error& error) const {
   if (error.code != Code::kUnavailable) return tl::unexpected(error);
-  const auto rows = rows_.Last();
-  Comparison found = Compare(*rows, actual);
-  std::erase_if(found.actions, [&](const Action& action) {
-    const auto* const start = std::get_if<StartInstance>(&action);
-    return start == nullptr || !actual.folders.contains(start->id) ||
-           !rows->instances.at(start->id)->member.group.empty();
-  });
+  Comparison found = Compare(*rows_.Last(), actual, /*is_stale=*/true);
   if (found.actions.empty()) return tl::unexpected(error);
   return found;
 }
@@ -242,7 +223,8 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   std::vector<Job> jobs;
   std::set<std::string> keys;
   for (const Action& action : found->actions) keys.insert(jobs.emplace_back(JobFor(action)).key);
-  for (JobPlaces* const kind : {&builds_, &removals_, &fetches_, &snapshots_}) kind->KeepOnly(keys);
+  for (JobPlaces* const kind : {&builds_, &short_jobs_, &fetches_, &snapshots_})
+    kind->KeepOnly(keys);
   steps_.KeepOnly(keys);
   std::ranges::stable_sort(jobs, {}, [](const Job& job) { return job.kind->Rank(job.key); });
   for (const Job& job : jobs) Submit(job);
@@ -289,6 +271,16 @@ Reconciler::Job Reconciler::SnapshotJob(const TakeSnapshots& take) {
              take.running ? "" : take.id.value};
 }
 
+Reconciler::Job Reconciler::PowerJob(const PowerStep& step) {
+  const auto work = [this, step] { return power_.Step(step.id, step.action); };
+  switch (step.action) {
+    case PowerAction::kStart: return Job{"start", &builds_, step.id.value, work};
+    case PowerAction::kPowerOff: return Job{"stop", &short_jobs_, step.id.value, work};
+    case PowerAction::kResume: return Job{"resume", &short_jobs_, step.id.value, work};
+    default: return Job{"record_power", &short_jobs_, step.id.value, work};
+  }
+}
+
 Reconciler::Job Reconciler::VerificationJob(const InstanceId& id) {
   const auto verify = [this, id]() -> Result<void> {
     const auto rows = TRY(rows_.Known());
@@ -317,45 +309,30 @@ Reconciler::Job Reconciler::JobFor(const Action& action) {
         return Job{"build", &builds_, build.id.value,
                    [this, id = build.id] { return builder_.Build(id); }};
       },
-      [this](const StartInstance& start) {
-        return Job{"start", &builds_, start.id.value,
-                   [this, id = start.id] { return builder_.Restart(id); }};
-      },
+      [this](const PowerStep& step) { return PowerJob(step); },
       [this](const PlugInterfaces& plug) {
         return Job{"plug", &builds_, plug.id.value,
                    [this, id = plug.id] { return builder_.Plug(id); }};
       },
       [this](const RemoveInstance& remove) {
-        return Job{"remove", &removals_, remove.id.value,
+        return Job{"remove", &short_jobs_, remove.id.value,
                    [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); }};
       },
       [this](const RetireInstance& retire) {
-        return Job{"retire", &removals_, retire.id.value,
+        return Job{"retire", &short_jobs_, retire.id.value,
                    [this, retire] { return builder_.Retire(retire.id, retire.successor); }};
-      },
-      [this](const StopInstance& stop) {
-        return Job{"stop", &removals_, stop.id.value,
-                   [this, id = stop.id] { return builder_.Stop(id); }};
-      },
-      [this](const ResumeInstance& resume) {
-        return Job{"resume", &removals_, resume.id.value,
-                   [this, id = resume.id] { return builder_.Resume(id); }};
-      },
-      [this](const RecordPower& power) {
-        return Job{"record_power", &removals_, power.id.value,
-                   [this, id = power.id] { return builder_.RecordPower(id); }};
       },
       [this](const TakeSnapshots& take) { return SnapshotJob(take); },
       [this](const PutBackDisks& back) {
-        return Job{"put_back", &removals_, back.id.value,
+        return Job{"put_back", &short_jobs_, back.id.value,
                    [this, id = back.id] { return disposal_.PutBack(id); }};
       },
       [this](const EndUndo& end) {
-        return Job{"end_undo", &removals_, end.id.value,
+        return Job{"end_undo", &short_jobs_, end.id.value,
                    [this, id = end.id] { return disposal_.EndUndo(id); }};
       },
       [this](const TakeBackInstance& back) {
-        return Job{"take_back", &removals_, back.id.value,
+        return Job{"take_back", &short_jobs_, back.id.value,
                    [this, id = back.id] { return store_.nodes.TakeBack(id); }};
       },
   };
@@ -376,7 +353,7 @@ Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
 }
 
 bool Reconciler::InFlight(const std::string& key) const {
-  return builds_.Runs(key) || removals_.Runs(key) || fetches_.Runs(key) || snapshots_.Runs(key);
+  return builds_.Runs(key) || short_jobs_.Runs(key) || fetches_.Runs(key) || snapshots_.Runs(key);
 }
 
 // If too many jobs run, the action is planned again when one of them ends, because that begins a

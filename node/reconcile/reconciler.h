@@ -20,6 +20,7 @@
 #include "node/reconcile/images/image_fetcher.h"
 #include "node/reconcile/images/snapshot_taker.h"
 #include "node/reconcile/instances/instance_builder.h"
+#include "node/reconcile/instances/power_keeper.h"
 #include "node/reconcile/job_places.h"
 #include "node/reconcile/plan.h"
 #include "node/reconcile/stalled_steps.h"
@@ -65,6 +66,7 @@ class Reconciler {
     compute::Hypervisor& hypervisor;
     images::ImageCache& cache;
     InstanceBuilder& builder;
+    PowerKeeper& power;
     Disposal& disposal;
     ImageFetcher& fetcher;
     SnapshotTaker& snapshot_taker;
@@ -109,7 +111,7 @@ class Reconciler {
     Desired desired;
     Actual actual;
     std::vector<Action> actions;  ///< that close the difference
-    bool waits = false;           ///< an instance is soon to be removed
+    bool waits = false;           ///< see IsWaiting()
   };
 
   /// An action, as it is given to a worker.
@@ -121,8 +123,9 @@ class Reconciler {
     std::string alone_with = {};  ///< the object whose other jobs must wait, if it is not the key
   };
 
-  Result<Actual> Look() const;                                                         // worker
-  Comparison Compare(const store::Picture& rows, const Actual& actual) const;          // worker
+  Result<Actual> Look() const;  // worker
+  Comparison Compare(const store::Picture& rows, const Actual& actual,
+                     bool is_stale = false) const;                                     // worker
   Result<Comparison> Gather();                                                         // worker
   Result<Comparison> WithoutDatabase(const Actual& actual, const Error& error) const;  // worker
   void OnGathered(const Result<Comparison>& found);
@@ -130,6 +133,7 @@ class Reconciler {
   /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
   void StopOverdueSnapshots(const Desired& desired);
   Job JobFor(const Action& action);
+  Job PowerJob(const PowerStep& step);
   Job VerificationJob(const InstanceId& id);
   Job SnapshotJob(const TakeSnapshots& take);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
@@ -147,6 +151,7 @@ class Reconciler {
   compute::Hypervisor& hypervisor_;
   images::ImageCache& cache_;
   InstanceBuilder& builder_;
+  PowerKeeper& power_;
   Disposal& disposal_;
   ImageFetcher& fetcher_;
   SnapshotTaker& snapshot_taker_;
@@ -155,7 +160,8 @@ class Reconciler {
   const Report report_;
 
   PeriodicJob gathering_;
-  JobPlaces builds_, removals_, fetches_, snapshots_;
+  JobPlaces builds_, fetches_, snapshots_;
+  JobPlaces short_jobs_;  ///< removals, and others that mostly wait for libvirt or the database
   /// These jobs, by name and key, wait for the next tick. Otherwise, one that changes its row
   /// before
   /// it fails would wake its own retry.

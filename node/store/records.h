@@ -33,6 +33,10 @@ Result<void> ReadState(std::string_view text, State& state) {
 inline Result<void> FromText(std::string_view text, InstanceState& state) {
   return ReadState(text, state);
 }
+inline Result<void> FromText(std::string_view text, PowerState& state) {
+  state = FromName<PowerState>(text).value_or(PowerState::kUnknown);
+  return {};
+}
 inline Result<void> FromText(std::string_view text, NetworkState& state) {
   return ReadState(text, state);
 }

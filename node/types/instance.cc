@@ -18,6 +18,7 @@ InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error) {
   if (IsUnderConstruction(state)) return InstanceStatus::kStarting;
   switch (power) {
     case PowerState::kInitial: return InstanceStatus::kStarting;
+    case PowerState::kUnknown:
     case PowerState::kOn: return InstanceStatus::kRunning;
     case PowerState::kPaused: return InstanceStatus::kPaused;
     case PowerState::kOff: return has_error ? InstanceStatus::kFailed : InstanceStatus::kOff;

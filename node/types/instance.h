@@ -56,7 +56,9 @@ constexpr bool IsUnderConstruction(InstanceState state) {
   return state == InstanceState::kInitial || state == InstanceState::kCreating;
 }
 
-enum class PowerState : std::uint8_t { kInitial, kOn, kOff, kPaused, kCrashed };
+/// Only rows have kUnknown, so it has no name in the API: a group's member was on in a restored
+/// backup, and its node has not confirmed that yet.
+enum class PowerState : std::uint8_t { kInitial, kOn, kOff, kPaused, kCrashed, kUnknown };
 
 constexpr auto NamesOf(PowerState /*any*/) {
   return std::to_array<Named<PowerState>>({{PowerState::kInitial, "initial"},

@@ -173,9 +173,24 @@ TEST_CASE("GroupStore: a member that powers off has failed, unless its owner ask
     REQUIRE(store.instances.Claim(made->uuid));
     REQUIRE(store.instances.Built(*made, {""}, store.Created(made->uuid)));
     REQUIRE(store.instances.RecordShutdownRequest(made->uuid, asked));
-    REQUIRE(store.instances.RecordPower(made->uuid, "off", /*switched_off=*/true));
+    REQUIRE(store.instances.RecordPower(made->uuid, PowerState::kOff, /*switched_off=*/true));
     CHECK(store.State(made->uuid) == (asked ? InstanceState::kCreated : InstanceState::kError));
   }
+}
+
+TEST_CASE("GroupStore: a restore leaves only the power of running members in doubt", "[host]") {
+  GroupStoreTest store;
+  std::vector<InstanceId> members;
+  for (const int number : {1, 2}) {
+    const auto made = store.MakeMember(number);
+    REQUIRE(store.instances.Claim(made->uuid));
+    REQUIRE(store.instances.Built(*made, {""}, store.Created(made->uuid)));
+    members.push_back(made->uuid);
+  }
+  REQUIRE(store.instances.RecordPower(members[1], PowerState::kPaused, /*switched_off=*/false));
+  REQUIRE(store.groups.DistrustMembers());
+  CHECK(store.Get(members[0]).power_state == PowerState::kUnknown);
+  CHECK(store.Get(members[1]).power_state == PowerState::kPaused);
 }
 
 TEST_CASE("GroupStore: names that others have are refused", "[host]") {

@@ -63,7 +63,7 @@ std::string RuleColumnsOf(const Instance& row) {
   return fmt::format(
       "state={} lost={} power_state={} power_wanted={} releases_capacity={} group={} leased={}"
       " stop_at={}",
-      ToString(row.state), row.lost_from.has_value(), row.power_state, row.power_wanted,
+      ToString(row.state), row.lost_from.has_value(), ToString(row.power_state), row.power_wanted,
       row.releases_capacity, row.member.group, row.leased, row.stop_at);
 }
 

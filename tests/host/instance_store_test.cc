@@ -240,7 +240,7 @@ TEST_CASE("InstanceStore: only one of several concurrent deletions counts, and t
   CHECK(Succeeded(Race(4, [&](int) { return store.instances.RequestDelete(id); })) == 4);
   CHECK(Succeeded(Race(4, [&](int) { return store.instances.Deleted(id); })) == 1);
   CHECK(store.Count("SELECT COUNT(*) FROM ports") == 0);
-  CHECK(store.Get(id).power_state == "off");
+  CHECK(store.Get(id).power_state == PowerState::kOff);
   const auto events =
       store.events.List({.object_type = "instance", .object = id.value, .limit = 99}).value();
   const auto said = [&](const char* text) {
@@ -319,24 +319,24 @@ TEST_CASE("InstanceStore: the power state is written only when it changes", "[ho
   const auto version = [&] { return store.Get(id).version; };
   const std::int64_t built = version();
   REQUIRE(store.instances.WantPowerOn(id));
-  REQUIRE(store.instances.RecordPower(id, "on", false));
+  REQUIRE(store.instances.RecordPower(id, PowerState::kOn, false));
   CHECK(version() == built);
-  REQUIRE(store.instances.RecordPower(id, "paused", false));
+  REQUIRE(store.instances.RecordPower(id, PowerState::kPaused, false));
   CHECK(version() == built + 1);
   CHECK(store.Get(id).power_wanted);
-  REQUIRE(store.instances.RecordPower(id, "off", true));
-  CHECK(store.Get(id).power_state == "off");
+  REQUIRE(store.instances.RecordPower(id, PowerState::kOff, true));
+  CHECK(store.Get(id).power_state == PowerState::kOff);
   CHECK_FALSE(store.Get(id).power_wanted);
-  REQUIRE(store.instances.RecordPower(id, "off", true));
+  REQUIRE(store.instances.RecordPower(id, PowerState::kOff, true));
   REQUIRE(store.instances.WantPowerOff(id));
   CHECK(version() == built + 2);
   REQUIRE(store.instances.WantPowerOn(id));
-  REQUIRE(store.instances.RecordPower(id, "off", false));
+  REQUIRE(store.instances.RecordPower(id, PowerState::kOff, false));
   CHECK(version() == built + 3);
   CHECK(store.Get(id).power_wanted);
   // Not for an instance that is being deleted: its removal would look like a change by its guest.
   REQUIRE(store.instances.RequestDelete(id));
-  REQUIRE(store.instances.RecordPower(id, "crashed", true));
+  REQUIRE(store.instances.RecordPower(id, PowerState::kCrashed, true));
   REQUIRE(store.instances.WantPowerOff(id));
   CHECK(version() == built + 4);
 }

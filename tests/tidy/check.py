@@ -50,7 +50,8 @@ INCLUDES = (
     ("node/control/instances/scheduler", ("node/control/instances/scheduler.h", "node/control/instances/affinity.h", "node/cluster/cluster_view.h",
                                 "node/model/", "node/types/", "gossip/member.h", "gossip/advert.h", "node/base/")),
     ("node/reconcile/plan.", ("node/reconcile/plan.h", "node/cluster/cluster_view.h", "node/model/",
-                              "node/base/")),
+                              "node/reconcile/instances/power_plan.h", "node/base/")),
+    ("node/reconcile/instances/power_plan.", ("node/reconcile/instances/power_plan.h", "node/model/", "node/base/")),
     ("node/reconcile/images/copy_plan.", ("node/reconcile/images/copy_plan.h", "node/model/", "node/base/")),
     ("node/reconcile/", ("node/reconcile/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                          "compute/", "net/", "images/", "templates/", "node/protocols/tcp_port.h", "node/base/")),
@@ -115,7 +116,7 @@ MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
 PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(images/copy_)?plan\."
-                  r"|node/health/judge_|node/notify/(ledger|message)")
+                  r"|node/reconcile/instances/power_plan|node/health/judge_|node/notify/(ledger|message)")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

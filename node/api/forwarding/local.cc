@@ -19,8 +19,6 @@
 namespace sf::api {
 namespace {
 
-using compute::PowerRequest;
-
 constexpr std::chrono::seconds kDeadline{30};
 /// Time for a person to open the file with the password.
 constexpr std::chrono::minutes kScreenValidity{5};
@@ -53,81 +51,19 @@ Result<T> LocalInstances::OnWorker(const InstanceId& instance, std::function<Res
   }
 }
 
-Result<void> LocalInstances::CheckStaysOn(const Instance& instance,
-                                          std::vector<std::string>& warnings) {
-  const InstanceId& id = instance.uuid;
-  if (instance.login.boot != BootState::kStopping || power_.Pending(id) == PowerRequest::kReboot)
-    return {};
-  // The row may not know yet that the guest has stopped.
-  const auto state =
-      OnWorker<compute::DomainState>(id, [this, id] { return hypervisor_.State(id); });
-  if (!state || IsOff(*state)) return {};
-  if (instance.agent.state == kAgentStopped)
-    return Fail(Code::kNotReady, "instance {} is still shutting down", instance.spec.name);
-  warnings.push_back(fmt::format(
-      "instance {} was asked to shut down; if its guest has begun to, it will still power off",
-      instance.spec.name));
-  return {};
-}
-
-Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCall& power) {
-  const bool shuts_down = power.request == PowerRequest::kShutDown;
-  if (!instance.member.group.empty() && (shuts_down || power.wanted == 1)) {
-    TRY(store_.instances.RecordShutdownRequest(instance.uuid, shuts_down));
-  }
-  auto done = OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
-    // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
-    if (power.wanted == 0) TRY(store_.instances.WantPowerOff(id));
-    if (power.wanted == 1) TRY(Start(id));
-    TRY(power_.Request(id, power.request));
-    if (power.request == PowerRequest::kReset) MarkStart(id);
-    const compute::DomainState state = TRY(hypervisor_.State(id));
-    // libvirt does not notice a pause of a guest that is stalled already.
-    if (state.is_stalled && power.request == PowerRequest::kPause)
-      TRY(store_.instances.WantPause(id));
-    if (power.boot) TRY(EndBoot(id, IsOff(state) ? BootState::kUnknown : *power.boot));
-    TRY(store_.instances.RecordPower(id, std::string(ToString(state.power)),
-                                     /*switched_off=*/false));
-    return store_.events.Add(
-        {.object_type = "instance", .object = id.value, .message = power.name});
-  });
-  // The node no longer tries to start it, so the reason why it could not is out of date.
-  if (done && power.wanted == 0 && instance.state == InstanceState::kCreated &&
-      !instance.error_message.empty())
-    return store_.instances.ReplaceMessage(instance, "");
-  if (done || power.wanted < 0) return done;
+Result<std::vector<std::string>> LocalInstances::ChangePower(const Instance& instance,
+                                                             PowerRequest request) {
+  auto done = OnWorker<std::vector<std::string>>(
+      instance.uuid, [this, instance, request] { return request_power_(instance, request); });
+  const bool starts = request == PowerRequest::kPowerOn;
+  if (done || (!starts && request != PowerRequest::kPowerOff)) return done;
   // The reconciler follows a wish that was stored, and a job that is late still stores it.
   if (Error& error = done.error();
       error.code == Code::kUnavailable || error.code == Code::kTimeout) {
     error.message += fmt::format("; instance {} may still {}", instance.spec.name,
-                                 power.wanted == 1 ? "start" : "power off");
+                                 starts ? "start" : "power off");
   }
   return done;
-}
-
-Result<void> LocalInstances::Start(const InstanceId& id) {
-  const auto state = hypervisor_.State(id);
-  // A paused domain refuses the request, which must then leave the stop time alone.
-  if (state && state->power == compute::Power::kPaused) return {};
-  TRY(store_.instances.WantPowerOn(id));
-  // The guest may have powered off so recently that its watcher has not noticed.
-  if (state ? IsOff(*state) : state.error().code == Code::kNotFound) {
-    TRY(EndBoot(id, BootState::kUnknown));
-    MarkStart(id);
-  }
-  return prepare_(id);
-}
-
-// The caller's next read must not show the old boot as complete.
-Result<void> LocalInstances::EndBoot(const InstanceId& id, BootState next) {
-  TRY(store_.instances.RecordBoot(id, next));
-  boot_ends_(id, next);
-  return {};
-}
-
-// A full disk must not fail a power call.
-void LocalInstances::MarkStart(const InstanceId& id) const {
-  (void)compute::MarkConsoleStart(compute::InstanceFiles(folder_, id).console_log());
 }
 
 Result<std::string> LocalInstances::ReadConsole(const Instance& instance,

@@ -209,7 +209,7 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
   if (to != "console") call.ToRequest().Ignores({"take"}, "except for the console");
   ticket.takes_over = request.take;
   TRY(control::CheckIsCreated(instance));
-  if (instance.power_state == "off") {
+  if (instance.power_state == PowerState::kOff) {
     return Fail(Code::kConflict, "instance {} is powered off", instance.spec.name);
   }
   ticket.node = instance.node;

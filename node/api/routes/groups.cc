@@ -26,8 +26,9 @@ GroupMemberState StateOf(const Instance& member, const std::string& mark) {
   if (IsEnding(member.state))
     return member.state == InstanceState::kDeleted ? kDeleted : kDeleteWait;
   if (member.member.made_from != mark) return kOutdated;
-  if (member.was_built() && member.power_state != "on")
-    return member.power_state == "paused" ? kPaused : kOff;
+  if (member.power_state == PowerState::kPaused) return kPaused;
+  if (member.power_state == PowerState::kOff || member.power_state == PowerState::kCrashed)
+    return kOff;
   return Serves(member) ? kReady : kStarting;
 }
 

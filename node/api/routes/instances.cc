@@ -144,24 +144,27 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 Answer ChangePower(Context& api, const Call& call) {
   const Instance instance = TRY(Resolve(api, call));
   const std::string name = TRY(SplitPath(call.request.path)).back();
+  const auto request = FromName<PowerRequest>(name);
+  if (!request) return Fail(Code::kInternal, "no such power request: {}", name);
   // Ignoring this field would cut the power of a guest that was meant to shut down.
-  if (name == "poweroff" && TRY(ReadField<bool>(call.body, "soft")))
+  if (request == PowerRequest::kPowerOff && TRY(ReadField<bool>(call.body, "soft")))
     return WrongField("soft", "is not supported; to shut the guest down, use …/poweroffsoft");
   if (instance.node != api.self) return api.forward.To(instance.node, call);
-  const PowerCall& power =
-      *std::ranges::find(kPowerCalls, std::string_view(name), &PowerCall::name);
-  if (power.wanted != 1 || !CanBeRevived(instance)) TRY(CheckIsCreated(instance));
-  if (power.wanted == 1) TRY(api.local.CheckStaysOn(instance, call.warnings));
-  if (power.boot == BootState::kStopping && instance.login.boot == BootState::kPanicked) {
+  const bool starts = request == PowerRequest::kPowerOn;
+  if (!starts || !CanBeRevived(instance)) TRY(CheckIsCreated(instance));
+  if (AsksGuest(*request) && instance.login.boot == BootState::kPanicked) {
     call.warnings.push_back(fmt::format(
         "instance {} has had a kernel panic, so it will not obey; reset it or power it off",
         instance.spec.name));
   }
-  auto done = api.local.ChangePower(instance, power);
-  if (power.wanted == 0) api.control.wake(instance.node);  // It then saves its cached rows.
-  if (!done && power.wanted == 1)
-    done.error() = control::AdviseOnRefusedStart(api.control, instance, done.error());
-  return Respond(call, std::move(done));
+  auto warnings = api.local.ChangePower(instance, *request);
+  // The node then saves its cached rows.
+  if (request == PowerRequest::kPowerOff) api.control.wake(instance.node);
+  if (!warnings && starts)
+    warnings.error() = control::AdviseOnRefusedStart(api.control, instance, warnings.error());
+  if (!warnings) return tl::unexpected(warnings.error());
+  call.warnings.insert(call.warnings.end(), warnings->begin(), warnings->end());
+  return Respond(call, Result<void>());
 }
 
 Answer ReadConsole(Context& api, const Call& call, const ConsoleQuery& query) {

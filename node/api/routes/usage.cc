@@ -128,7 +128,7 @@ Result<std::vector<PresentUsageView>> OfAllInstances(Context& api, const Call& c
   store::InstanceFilter filter;
   if (!call.caller.via.empty()) filter.node = api.self;
   auto instances = TRY(ListRows(call, api.store.instances, filter, TRY(ListedOwners(call, scope))));
-  std::erase_if(instances, [](const Instance& one) { return one.power_state != "on"; });
+  std::erase_if(instances, [](const Instance& one) { return one.power_state != PowerState::kOn; });
   const auto elsewhere = UsageElsewhere(api, call, instances);
   std::vector<PresentUsageView> list;
   for (const Instance& instance : instances) {

@@ -94,7 +94,7 @@ Result<AgentOperation> AskAgent(Context& context, const Instance& instance,
 
 Result<void> CheckAgentIsReady(const Instance& instance) {
   // The agent's state follows a pause only after a while.
-  const bool is_just_paused = instance.power_state == "paused" && instance.agent.ready();
+  const bool is_just_paused = instance.power_state == PowerState::kPaused && instance.agent.ready();
   if (instance.state == InstanceState::kCreated && instance.agent.ready() && !is_just_paused)
     return {};
   const std::string state = is_just_paused ? "not ready (instance paused)" : instance.agent.state;

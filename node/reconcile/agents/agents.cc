@@ -25,9 +25,9 @@ constexpr int kRecordBurst = 4;
 
 AgentTalk::Power PowerOf(const InstanceId& id, const Actual& actual) {
   const auto domain = actual.domains.find(id);
-  if (domain == actual.domains.end() || !domain->second.running) return AgentTalk::Power::kOff;
-  return domain->second.power_state == "paused" ? AgentTalk::Power::kPaused
-                                                : AgentTalk::Power::kRunning;
+  if (domain == actual.domains.end() || !domain->second.running()) return AgentTalk::Power::kOff;
+  return domain->second.power == PowerState::kPaused ? AgentTalk::Power::kPaused
+                                                     : AgentTalk::Power::kRunning;
 }
 
 /// Returns the end of `log` if the present boot has halted there, and otherwise nothing.

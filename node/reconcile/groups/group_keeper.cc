@@ -55,7 +55,7 @@ std::string LastingWait(const Group& group, const std::vector<Instance>& members
     if (member.state != InstanceState::kCreated || Serves(member) ||
         member.member.made_from != mark)
       continue;
-    if (member.power_state != "on") return WhyNotServing(group, member);
+    if (member.power_state != PowerState::kOn) return WhyNotServing(group, member);
     if (ports.LacksRouteTo(member))
       return fmt::format("{} cannot be checked: {}", member.spec.name, kNoWayToLan);
     if (now <= member.created_at + kSlowStart) continue;

@@ -8,7 +8,8 @@
 namespace sf::reconcile {
 
 bool PassesTest(const Group& group, const Instance& member, std::optional<bool> port_open) {
-  if (member.state != InstanceState::kCreated || member.power_state != "on") return false;
+  if (member.state != InstanceState::kCreated || member.power_state != PowerState::kOn)
+    return false;
   if (ReadyPort(group.ready)) return port_open.value_or(member.member.ready);
   return group.ready != "agent" || member.agent.ready();
 }

@@ -211,17 +211,6 @@ Result<Network> InstanceBuilder::FindNetwork(const NetworkId& id) const {
   return known == rows->networks.end() ? store_.networks.Find(id) : *known->second;
 }
 
-Result<void> InstanceBuilder::PrepareStart(const InstanceId& id) {
-  Instance instance = TRY(store_.instances.Find(id));
-  if (instance.state != InstanceState::kCreated) return {};
-  const auto nics = TRY(JoinMeshes(instance));
-  if (TRY(Runs(id))) return {};
-  Steps steps("restart", metrics_);
-  auto started = Start(instance, nics, steps);
-  if (started || started.error().code != Code::kNotFound) return started;
-  return Fail(Code::kConflict, "instance {} has lost a disk: {}", id, started.error().message);
-}
-
 Result<bool> InstanceBuilder::Runs(const InstanceId& id) const {
   const auto state = hypervisor_.State(id);
   if (!state && state.error().code != Code::kNotFound) return tl::unexpected(state.error());

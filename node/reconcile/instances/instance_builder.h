@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +11,6 @@
 #include "compute/domain_spec.h"
 #include "compute/hypervisor.h"
 #include "compute/instance_files.h"
-#include "compute/memory_kills.h"
 #include "images/image_cache.h"
 #include "node/base/metrics.h"
 #include "node/model/instance.h"
@@ -94,23 +90,6 @@ class InstanceBuilder {
   /// An Error means that the result could not be recorded, and the next pass tries again.
   Result<void> Build(const InstanceId& id);
 
-  /// Starts a built instance whose domain is gone or was interrupted. Keeps its disks. It fails
-  /// only if they are gone or damaged: after a fault of the host, it waits and is tried again.
-  Result<void> Restart(const InstanceId& id);
-
-  /// Creates the host's ends of its NICs, which its domain needs to start. Defines the domain anew
-  /// and starts it, unless it runs.
-  Result<void> PrepareStart(const InstanceId& id);
-
-  /// Switches off a built instance, if that is still what its row wants.
-  Result<void> Stop(const InstanceId& id);
-
-  /// Reports that its guest is stalled. Lets it go on if the host has room, unless its owner has
-  /// paused it meanwhile.
-  Result<void> Resume(const InstanceId& id);
-  /// Records the power state of its domain, and whether it was switched off on purpose.
-  Result<void> RecordPower(const InstanceId& id);
-
   /// Plugs in those interfaces of a built instance that its domain does not have yet. If libvirt
   /// refuses one, it is in error and not tried again.
   Result<void> Plug(const InstanceId& id);
@@ -121,19 +100,20 @@ class InstanceBuilder {
   /// Removes the domain and the NICs of a replaced instance, and lets its successor be built.
   Result<void> Retire(const InstanceId& id, const InstanceId& successor);
 
-  /// See compute::MemoryKills.
-  void ForgetOldKills() { kills_.ForgetOld(); }
-
- private:
-  struct Images {
-    std::vector<std::optional<images::CachedImage>> of_disk;  ///< unset for a blank disk
-  };
-
   /// An interface of the instance, with the data for its guest and its domain.
   struct Nic {
     Interface interface;
     Network network;
     MeshEnd end;
+  };
+
+  // These are the last steps of a build. PowerKeeper repeats them for each later start.
+  Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
+  Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
+
+ private:
+  struct Images {
+    std::vector<std::optional<images::CachedImage>> of_disk;  ///< unset for a blank disk
   };
 
   Result<void> MakeAndStart(Instance& instance, const Images& images, Steps& steps);
@@ -142,7 +122,6 @@ class InstanceBuilder {
   Result<void> TakeOverFiles(const Instance& instance);
   Result<void> OnFailedBuild(const Instance& instance, bool was_used, const Error& error,
                              Steps& steps);
-  Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
   Result<Network> FindNetwork(const NetworkId& id) const;
   Result<Images> FindImages(const Instance& instance) const;
   /// kInvalid if `owner` may not have the image. kNotReady: the database could not tell.
@@ -152,7 +131,6 @@ class InstanceBuilder {
   Result<void> FitDisks(Instance& instance, const Images& images);
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
   Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
-  Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
   Result<void> AvoidTakenPorts(Instance& instance);
   /// Whether its guest may skip IPv6's duplicate address detection.
   static bool MaySkipDad(const Instance& instance, const std::vector<Nic>& nics);
@@ -167,10 +145,6 @@ class InstanceBuilder {
   Result<void> RemoveDomain(const DiskFate& fate);
   Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
   Result<bool> Runs(const InstanceId& id) const;
-  Result<void> OnFailedRestart(const Instance& instance, bool has_domain, const Error& error);
-  /// After an attempt to start or resume an instance, the next one waits for a while.
-  void Rest(const InstanceId& id);
-  bool IsResting(const InstanceId& id);
   compute::InstanceFiles FilesOf(const InstanceId& id) const {
     return {settings_.instances_folder, id};
   }
@@ -187,9 +161,6 @@ class InstanceBuilder {
   const FlushGuest flush_;
   const Templates& templates_;
   Metrics& metrics_;
-  compute::MemoryKills kills_;
-  std::mutex mutex_;  // guards resting_until_
-  std::map<InstanceId, std::chrono::steady_clock::time_point> resting_until_;
 };
 
 }  // namespace sf::reconcile

@@ -113,7 +113,7 @@ Result<void> Inherit(Session& session, const InstanceId& old, Instance& made) {
 
 /// All that a plan depends on.
 auto PlannedFrom(const std::vector<Instance>& members) {
-  std::map<InstanceId, std::tuple<InstanceState, std::string, std::string, double>> facts;
+  std::map<InstanceId, std::tuple<InstanceState, PowerState, std::string, double>> facts;
   for (const Instance& one : members)
     facts[one.uuid] = {one.state, one.power_state, one.member.made_from, one.delete_at};
   return facts;
@@ -451,7 +451,7 @@ Result<void> GroupStore::TakeAgain(const InstanceId& member, const std::string& 
 Result<void> GroupStore::DistrustMembers() {
   TRY(
       database_.Execute("UPDATE instances SET power_state = 'unknown', version = version + 1 WHERE "
-                        "group_uuid <> '' AND state = 'created'"));
+                        "group_uuid <> '' AND state = 'created' AND power_state = 'on'"));
   return {};
 }
 

@@ -376,8 +376,7 @@ Result<void> InstanceStore::RecordShutdownRequest(const InstanceId& id, bool req
   return {};
 }
 
-Result<void> InstanceStore::RecordPower(const InstanceId& id, const std::string& power_state,
-                                        bool switched_off) {
+Result<void> InstanceStore::RecordPower(const InstanceId& id, PowerState power, bool switched_off) {
   const int off = switched_off ? 1 : 0;
   if (switched_off) {
     TRY(database_.OnOneConnection<bool>(
@@ -388,7 +387,7 @@ Result<void> InstanceStore::RecordPower(const InstanceId& id, const std::string&
       " pause_wanted = pause_wanted AND power_state = 'paused',"
       " error_message = '', version = version + 1 WHERE uuid = ? AND state = 'created'"
       " AND (power_state <> ? OR (power_wanted AND ?))",
-      power_state, off, id, power_state, off));
+      ToString(power), off, id, ToString(power), off));
   return {};
 }
 

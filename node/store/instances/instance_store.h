@@ -172,7 +172,7 @@ class InstanceStore {
   Result<void> RecordShutdownRequest(const InstanceId& id, bool requested);
   /// Records the power state that its node sees. `switched_off`: by its guest or owner, so it must
   /// not be started again. A member of a group has failed if its guest did that unasked.
-  Result<void> RecordPower(const InstanceId& id, const std::string& power_state, bool switched_off);
+  Result<void> RecordPower(const InstanceId& id, PowerState power, bool switched_off);
   /// Records facts about the agent in it, from its node. Writes only changes.
   Result<void> RecordAgent(const InstanceId& id, const AgentFacts& facts);
   Result<void> RecordLogin(const InstanceId& id, const LoginFacts& facts);

@@ -118,7 +118,9 @@ class LostFound(ThreeNodes):
         self.restore("/srv/before", SF_HOLD_AT="daemon:serve")  # The node answers before it begins its own work.
         self.assertEqual("ada", self.client.show(taken)["name"])
         self.assertNotIn(taken, str(self.client.call("GET", "/groups/desks")["members"]))
-        wait_for(lambda: self.client.show(taken)["power_state"] == "on", 30, "its node reports on it")
+        wait_for(lambda: self.client.show(taken)["power_state"] == "on", 30, "it is shown as running")
+        reported = f"SELECT 1 FROM instances WHERE uuid = '{taken}' AND power_state = 'on'"
+        wait_for(lambda: self.bed.sql(self.database, reported), 30, "its node reports on it")
         self.assertNotIn(["mesh_encryption"], self.bed.sql(self.database, "SELECT name FROM cluster"))
 
     def test_a_node_that_stops_before_it_hears_of_a_take_still_knows_the_owner(self):

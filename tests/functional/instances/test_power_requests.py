@@ -6,6 +6,7 @@ from support.cluster import BOOT, slow, wait_for
 from support.sf_program import REFUSED, SfTest
 
 DEAF = "killall acpid"
+LISTEN = "acpid -f -l /dev/null >/dev/null 2>&1 &"
 
 
 class PowerTest(SfTest):
@@ -52,6 +53,39 @@ class Booting(PowerTest):
         self.warns("was asked to shut down", "instance", "start", "box")
         self.instance("execute", "sleep 12")
         self.assertNotIn("TINY POWERBUTTON", self.client.console(self.box))
+
+
+@slow
+class DaemonRestart(PowerTest):
+    on_victim = True
+
+    def test_a_pending_reboot_and_a_pending_stop_survive(self) -> None:
+        def ask_deaf_guest(name: str) -> None:
+            self.instance("execute", DEAF)
+            self.request(name)
+            self.node.kill()
+            self.node.start()
+            self.instance("execute", LISTEN)
+
+        ask_deaf_guest("rebootsoft")
+        self.wait_boot(2)
+        ask_deaf_guest("poweroffsoft")
+        self.wait_power(self.box, "off", 60)
+        self.assertEqual(2, self.client.console(self.box).count("TINY BOOTS="))
+
+    def test_a_pending_stop_needs_no_database(self) -> None:
+        self.instance("execute", DEAF)
+        self.request("poweroffsoft")
+        self.instance("execute", LISTEN)
+        self.node.stop()
+        self.bed.hosts("cut", self.node.host, "infra", "--port", "3306")
+        try:
+            self.node.start()
+            wait_for(lambda: not self.node.qemu(self.box), 60, "the guest shuts down", self.node.tail)
+        finally:
+            self.bed.hosts("heal")
+        wait_for(lambda: self.node.figure("database_up") == 1, 30, "the database is back")
+        self.wait_power(self.box, "off")
 
 
 @slow

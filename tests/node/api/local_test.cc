@@ -11,8 +11,6 @@ TEST_CASE("LocalInstances: the error for a screen on loopback says what to do") 
   store::Store store({}, NodeId("n1"), {});
   compute::Hypervisor hypervisor("test:///default", "cluster");
   WorkerPool workers(1, 1);
-  compute::PowerControl power(
-      {.hypervisor = hypervisor, .workers = workers, .is_shutting_down = {}, .on_ignored = {}});
   images::BlobFiles blobs("/nowhere");
   const auto own = [] { return std::set<std::string>{"127.0.0.1", "192.0.2.1"}; };
   LocalInstances local({.self = NodeId("n1"),
@@ -20,11 +18,9 @@ TEST_CASE("LocalInstances: the error for a screen on loopback says what to do") 
                         .screen_host = "127.0.0.1",
                         .store = store,
                         .hypervisor = hypervisor,
-                        .power = power,
                         .blobs = blobs,
                         .workers = workers,
-                        .prepare = {},
-                        .boot_ends = {},
+                        .request_power = {},
                         .own_addresses = own});
   const auto refused = local.OpenScreen({}, "192.0.2.9");
   REQUIRE_FALSE(refused);

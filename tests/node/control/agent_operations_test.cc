@@ -12,10 +12,10 @@ TEST_CASE("Agent: a paused guest is not ready, even before its node has recorded
   instance.spec.has_agent = true;
   instance.state = InstanceState::kCreated;
   instance.agent.state = "ready";
-  instance.power_state = "on";
+  instance.power_state = PowerState::kOn;
   CHECK(CheckAgentIsReady(instance));
 
-  instance.power_state = "paused";
+  instance.power_state = PowerState::kPaused;
   const auto refused = CheckAgentIsReady(instance);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kInvalid);

@@ -45,7 +45,7 @@ GroupPlan PlanOf(const State& state) {
     member.state = place == 'x' ? kDeleteWait : kCreated;
     if (place == 'f' || place == 'l') member.state = kError;
     if (place == 'l') member.lost_from = kCreated;
-    member.power_state = "on";
+    member.power_state = PowerState::kOn;
     member.delete_at = place == 'E' ? 1 : 0;
     member.member = {group.uuid, place == 'o' || place == 'O' ? "old" : mark, place <= 'Z'};
   }

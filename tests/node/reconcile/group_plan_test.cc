@@ -23,7 +23,7 @@ struct GroupScene {
     member.spec.name = MemberName(group, number);
     member.node = NodeId(fmt::format("n{}", number));
     member.state = InstanceState::kCreated;
-    member.power_state = "on";
+    member.power_state = PowerState::kOn;
     member.member = {GroupId("g"), MarkOf(group.wanted), /*ready=*/true};
     return member;
   }
@@ -147,7 +147,7 @@ TEST_CASE("PassesTest: a member counts when it runs, and its agent or its port a
   Instance member;
   CHECK_FALSE(PassesTest(group, member));
   member.state = InstanceState::kCreated;
-  member.power_state = "on";
+  member.power_state = PowerState::kOn;
   CHECK(PassesTest(group, member));
   group.ready = "agent";
   CHECK_FALSE(PassesTest(group, member));
@@ -159,7 +159,7 @@ TEST_CASE("PassesTest: a member counts when it runs, and its agent or its port a
   CHECK_FALSE(PassesTest(group, member));
   member.member.ready = true;  // Its network is not served for a moment.
   CHECK(PassesTest(group, member));
-  member.power_state = "off";
+  member.power_state = PowerState::kOff;
   CHECK_FALSE(PassesTest(group, member, true));
 }
 

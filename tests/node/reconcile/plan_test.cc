@@ -13,16 +13,25 @@ Instance InState(InstanceState state) {
   Instance instance;
   instance.uuid = kId;
   instance.state = state;
-  instance.power_state = "on";
+  instance.power_state = PowerState::kOn;
   InstanceDisk disk;
   disk.url = kUrl;
   instance.disks = {disk};
   return instance;
 }
 
-const ActualDomain kOn{"on", /*running=*/true, /*off_on_purpose=*/false};
-const ActualDomain kSwitchedOff{"off", /*running=*/false, /*off_on_purpose=*/true};
-const ActualDomain kCutOff{"crashed", /*running=*/false, /*off_on_purpose=*/false};
+template <PowerAction kAction>
+struct PlannedPower {
+  InstanceId id;
+  operator Action() const { return PowerStep{id, kAction}; }
+};
+using StartInstance = PlannedPower<PowerAction::kStart>;
+using StopInstance = PlannedPower<PowerAction::kPowerOff>;
+using RecordPower = PlannedPower<PowerAction::kRecord>;
+
+const ActualDomain kOn{PowerState::kOn};
+const ActualDomain kSwitchedOff{PowerState::kOff, /*off_on_purpose=*/true};
+const ActualDomain kCutOff{PowerState::kCrashed, /*off_on_purpose=*/false};
 
 }  // namespace
 
@@ -30,7 +39,7 @@ TEST_CASE("Plan: old disks stay until the successor has started, and the old gue
   const InstanceId old("22222222-2222-4222-8222-222222222222");
   const NodeId here("n1");
   Instance successor = InState(InstanceState::kInitial);
-  successor.power_state = "initial";
+  successor.power_state = PowerState::kInitial;
   successor.node = GENERATE(NodeId("n1"), NodeId("n2"));
   successor.spec.replaces = old;
   successor.spec.keeps_old_disks = true;
@@ -178,7 +187,7 @@ TEST_CASE("Plan: an instance that its owner or guest switched off stays off") {
     CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{RecordPower{kId}});
   }
   SECTION("and that is written down even if it was known to be off") {
-    instance.power_state = "off";
+    instance.power_state = PowerState::kOff;
     actual.domains[kId] = kSwitchedOff;
     CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{RecordPower{kId}});
     instance.power_wanted = false;
@@ -186,7 +195,7 @@ TEST_CASE("Plan: an instance that its owner or guest switched off stays off") {
   }
   SECTION("after a reboot of the host, when libvirt has forgotten why it was off") {
     instance.power_wanted = false;
-    instance.power_state = "crashed";
+    instance.power_state = PowerState::kCrashed;
     actual.domains[kId] = kCutOff;
     CHECK(Plan({{instance}, {}}, actual).empty());
   }
@@ -220,6 +229,52 @@ TEST_CASE("Plan: deleted instances are removed, and so are domains and folders w
     actual.folders = {kId};
     CHECK(Plan({}, actual) == std::vector<Action>{RemoveInstance{kId, /*has_row=*/false}});
   }
+}
+
+TEST_CASE("Plan: a node with a new name keeps the instances that the rows place on its old name") {
+  const InstanceId stray("22222222-2222-4222-8222-222222222222");
+  Actual actual;
+  actual.folders = {kId, stray};
+  if (GENERATE(true, false)) actual.domains[kId] = kOn;
+  Desired desired;
+  desired.placed_elsewhere = {kId};
+  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{stray}});
+}
+
+TEST_CASE("Plan: a deleted member is removed when its clients have had their time") {
+  Desired desired{{InState(InstanceState::kDeleteWait)}, {}};
+  desired.instances[0].delete_at = 105;
+  desired.now = GENERATE(0.0, 100.0);  // A pause of expiry makes no difference.
+  desired.as_of = 100;
+  Actual actual;
+  actual.domains[kId] = kOn;
+  CHECK(Plan(desired, actual).empty());
+  CHECK(IsWaiting(desired, actual));
+  desired.as_of = 105;
+  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{kId, /*has_row=*/true}});
+  CHECK_FALSE(IsWaiting(desired, actual));
+}
+
+TEST_CASE("Plan: without the database, guests are started again and nothing else happens") {
+  Desired desired{{InState(InstanceState::kCreated)}, {{kUrl, /*recorded=*/false}}};
+  desired.snapshots = {kId};
+  desired.is_stale = true;
+  Instance& instance = desired.instances[0];
+  Actual actual;
+  actual.folders = {kId, InstanceId("22222222-2222-4222-8222-222222222222")};
+  actual.domains[kId] = kCutOff;
+  REQUIRE(Plan(desired, actual) == std::vector<Action>{StartInstance{kId}});
+
+  SECTION("a group's member waits") { instance.member.group = GroupId("web"); }
+  SECTION("an instance without disks waits") { actual.folders.erase(kId); }
+  SECTION("no interface is plugged in") { instance.interfaces.emplace_back().state = "initial"; }
+  SECTION("no instance is removed") { instance.state = InstanceState::kDeleteWait; }
+  SECTION("no instance is built") { instance.state = InstanceState::kCreating; }
+  SECTION("no guest is powered off") {
+    instance.power_wanted = false;
+    actual.domains[kId] = kOn;
+  }
+  CHECK(Plan(desired, actual).empty());
 }
 
 TEST_CASE("Plan: nothing is done for an instance in error") {
