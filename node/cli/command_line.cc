@@ -97,7 +97,7 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
     if (parameter.type == Type::kCommand) continue;
     CLI::Option* const option = AddParameter(*app, parameter);
     if (IsRare(verb, parameter)) option->group("More options");
-    if (parameter.is_hidden) option->group(help::kHidden);
+    if (parameter.is_hidden) option->group(help::kOnlyInReference);
     typed.options.emplace_back(&parameter, option);
   }
   if (verb.TakesSeveral()) {
@@ -120,7 +120,7 @@ void AddNoun(CLI::App& app, const Noun& noun, Parser& parser) {
       if (!fits || !added.insert(verb.name).second) continue;
       const char* const group = verb.is_saved ? help::kInternal : title;
       AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, parser)
-          ->group(verb.is_hidden ? help::kHidden : group);
+          ->group(verb.is_hidden ? help::kOnlyInReference : group);
     }
   }
 }
@@ -133,7 +133,7 @@ void AddAll(CLI::App& app, Parser& parser) {
   for (const Parameter& flag : GlobalFlags())
     parser.globals.emplace_back(&flag, AddParameter(app, flag));
   app.set_version_flag("--version", "sf " + ThisRelease(), "the same as sf version")
-      ->group(help::kHidden);
+      ->group(help::kOnlyInReference);
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, parser)->group("Daily");
   for (const Noun& noun : Nouns()) {
     if (!noun.is_rare) AddNoun(app, noun, parser);

@@ -37,7 +37,7 @@ std::string FullName(const CLI::App& app) {
 
 std::vector<const CLI::App*> CommandsOf(const CLI::App& app) {
   auto commands = app.get_subcommands([](const CLI::App*) { return true; });
-  for (const char* const last : {kInternal, kHidden})
+  for (const char* const last : {kInternal, kOnlyInReference})
     std::stable_partition(commands.begin(), commands.end(),
                           [&](auto* one) { return one->get_group() != last; });
   return commands;

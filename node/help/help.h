@@ -13,11 +13,9 @@ namespace sf::help {
 
 /// The group of commands that only other programs call. The help lists it after all others.
 inline constexpr const char* kInternal = "Internal";
-/// The group of commands that still work, but have a better way. Only the reference lists it.
+/// The group of synonyms, and of rare commands and options. Only the reference lists it.
 inline constexpr const char* kOnlyInReference = "Other ways";
 
-/// The group of synonyms and rare commands and options. Only the reference lists it.
-inline constexpr const char* kHidden = "Not in the help";
 
 /// Returns the help of the command that `program` has parsed, as wide as the terminal.
 std::string HelpText(const CLI::App& program);
