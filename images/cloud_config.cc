@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "node/base/text.h"
+#include "node/base/text_encoding.h"
 
 namespace sf::images {
 namespace {
@@ -32,7 +33,6 @@ std::size_t IndentOf(std::string_view line) {
 }
 
 bool IsTolerated(std::string_view text, const yaml_parser_t& parser) {
-  // Bad UTF-8 has a warning of its own.
   if (parser.error != YAML_SCANNER_ERROR && parser.error != YAML_PARSER_ERROR) return true;
   const std::string_view problem = parser.problem;
   if (std::ranges::count(kTolerated, problem) > 0) return true;
@@ -93,6 +93,8 @@ class Structure {
 
 std::optional<std::string> FindCloudConfigError(std::string_view user_data) {
   if (Lowered(Trimmed(LineAt(Trimmed(user_data), 0))) != "#cloud-config") return std::nullopt;
+  if (const auto bad = FindBadUtf8(user_data))
+    return fmt::format("byte {} is not UTF-8; save the file as UTF-8", *bad);
   yaml_parser_t parser;
   if (yaml_parser_initialize(&parser) == 0) return std::nullopt;
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> ends_parser(

@@ -11,6 +11,8 @@ TEST_CASE("FindCloudConfigError: names the line and the column") {
         "line 3, column 1: a tab indents this line, but YAML allows only spaces");
   CHECK_THAT(FindCloudConfigError("#cloud-config\na: b: c\n").value_or(""),
              Catch::StartsWith("line 2, column 5: "));
+  CHECK(FindCloudConfigError("#cloud-config\nhostname: m\xfcller\n") ==
+        "byte 25 is not UTF-8; save the file as UTF-8");
 }
 
 TEST_CASE("FindCloudConfigError: finds what only the structure shows") {

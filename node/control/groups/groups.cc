@@ -90,6 +90,14 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   return member;
 }
 
+/// Applies CheckGuestSetup() to the members of a group that changes from `before` to `wanted`.
+Result<void> CheckMemberSetup(const json& body, const Group& before, const Group& wanted) {
+  const auto checked = CheckGuestSetup(ParseMember(before, before.wanted).value_or(Instance()).spec,
+                                       TRY(ParseMember(wanted, wanted.wanted)).spec);
+  if (!checked) return InMember(body, checked.error());
+  return {};
+}
+
 /// Checks the member of a new request.
 Result<void> AdmitMember(Context& context, const Request& request,
                          const Result<Instance>& described) {
@@ -388,6 +396,7 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
   TRY(ReadWholeGroup(asked, group));
   const Instance member = TRY(CheckGroup(group, request.body));
   TRY(CheckGroupWaysIn(context, Group(), group));
+  TRY(CheckMemberSetup(request.body, Group(), group));
 
   return Together<Group>(context, store::Finish::kCommit, [&](Context& outer) -> Result<Group> {
     TRY(WithDefaultNetwork(
@@ -422,6 +431,7 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
   const bool sets_request = edit == GroupEdit::kSet && IsGiven(request.body, "instance");
   const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
   if (sets_request) TRY(CheckGroupWaysIn(context, group, preview));
+  if (sets_request) TRY(CheckMemberSetup(request.body, group, preview));
   RowChange row{.edit = {}, .renews_stale_members = sets_request};
   row.edit = [&](Group& present) -> Result<void> {
     TRY(ApplyEdit(edit, body, present));
@@ -458,6 +468,7 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
   const Instance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");
   TRY(CheckGroupWaysIn(context, group, wanted));
+  TRY(CheckMemberSetup(request.body, group, wanted));
   ChangeView change;
   TRY(WithDefaultNetwork(context, request.caller, member.spec,
                          [&](Context& within) -> Result<void> {

@@ -167,6 +167,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     WarnOfSources(context, instance.uuid, request.warnings);
   } else if (change.verdict == ChangeVerdict::kReplace) {
     change.loses_disks = true;
+    TRY(CheckGuestSetup(instance.spec, wanted.spec));
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
     if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));

@@ -44,6 +44,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
   // Only the original's long request may omit the ports, because its clients cannot name them.
   if (!TextAt(request.body, "image").empty()) TRY(CheckNamesPorts(parsed.spec.interfaces));
+  TRY(CheckGuestSetup({}, parsed.spec));
   WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
   std::string password;
   if (TRY(ReadField<bool>(request.body, "password"))) password = TRY(GivePassword(parsed.spec));

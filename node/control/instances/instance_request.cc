@@ -185,18 +185,27 @@ Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
   return sf::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
 }
 
+Result<void> CheckGuestSetup(const InstanceSpec& before, const InstanceSpec& wanted) {
+  for (const auto& [name, field] :
+       {std::pair("user_data", &InstanceSpec::user_data), {"ssh_key", &InstanceSpec::ssh_key}}) {
+    const bool is_new = wanted.*field != before.*field || before.has_config_drive();
+    if (is_new && wanted.*field && !wanted.has_config_drive())
+      return WrongField(name, "cannot reach the guest, because configdrive is none");
+  }
+  if (!wanted.user_data || wanted.user_data == before.user_data) return {};
+  const std::string text = images::MendUserData(TRY(DecodeBase64(*wanted.user_data))).text;
+  if (const auto error = images::FindCloudConfigError(text))
+    return WrongField("user_data", "is not a valid cloud-config: {}", *error);
+  return {};
+}
+
 void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
                    std::vector<std::string>& warnings) {
   WarnOfNoBoot(architecture, spec, warnings);
-  if (!spec.has_config_drive() && (spec.ssh_key || spec.user_data)) {
-    warnings.emplace_back("ssh_key and user_data have no effect, because configdrive is none");
-  }
   if (spec.spare_disk_gb > 0 && spec.disks.front().size_gb.value_or(0) > 0)
     warnings.emplace_back("spare_disk has no effect, because the first disk has a size");
   const auto mended = images::MendUserData(DecodeBase64(spec.user_data.value_or("")).value_or(""));
   if (!mended.warning.empty()) warnings.push_back("user data: " + mended.warning);
-  if (const auto error = images::FindCloudConfigError(mended.text))
-    warnings.push_back("user data: cloud-init will ignore it, as it is not valid YAML: " + *error);
 }
 
 }  // namespace sf::control

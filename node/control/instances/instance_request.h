@@ -22,6 +22,10 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
 /// A command for the shell of a guest that adds the keys in `ssh_key`.
 Result<std::string> CommandToAddKeys(const std::string& ssh_key);
 
+/// Returns kInvalid for user data or keys that can never work. It accepts what `before` has, so
+/// that a stored request stays usable.
+Result<void> CheckGuestSetup(const InstanceSpec& before, const InstanceSpec& wanted);
+
 /// Adds a warning for each part of a request that its guest will not get, or will ignore.
 void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
                    std::vector<std::string>& warnings);

@@ -126,10 +126,9 @@ class Input(SfTest):
 
     def test_sf_warns_at_once(self):
         done = self.run_sf("--async", "continue", "instance", "create", "warned", "1", "128", "-D", "size=1,buss=usb",
-                           "-U", user_data("packages: [git]\n"), "-I", SSH_KEY,
-                           "--configdrive", "none")
+                           "-U", user_data("packages: [git]\n"), "-I", SSH_KEY)
         self.assertEqual(0, done.returncode, done)
-        for text in ("did you mean bus", "cloud-init ignores it", "configdrive is none"):
+        for text in ("did you mean bus", "cloud-init ignores it"):
             self.assertRegex(done.stderr, f"sf: warning: .*{text}")
 
     def test_sf_suggests_the_word_for_that_of_another_tool(self):

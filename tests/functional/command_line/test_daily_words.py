@@ -6,6 +6,7 @@ import json
 
 from support.case import user_data
 from support.client import SSH_KEY
+from support.cluster import wait_for
 from support.run_case import RunTest
 from support.sf_program import NOT_FOUND, REFUSED, USAGE
 from support.ssh_agent import make_key
@@ -23,9 +24,29 @@ class DailyWords(RunTest):
         self.assertEqual(0, done.returncode, done.stderr)
         return done.stdout + done.stderr
 
-    def test_user_data_that_cloud_init_cannot_read_is_a_warning(self) -> None:
-        self.warns("line 3, column 1: a tab", "instance", "create", "box", self.empty, "--memory", "128",
-                   "-U", user_data("#cloud-config\npackages:\n\t- vim\n"))
+    def test_user_data_that_can_never_work_is_refused_unless_it_is_stored_already(self) -> None:
+        bad, good = (user_data(f"#cloud-config\npackages:\n{indent}- vim\n") for indent in "\t ")
+        for noun, *more in (("instance",), ("group", "--keep", "1")):
+            create = (noun, "create", "broken", self.empty, "--memory", "128", *more)
+            self.assertIn("line 3, column 1: a tab", self.fails(REFUSED, *create, "-U", bad, "-I", SSH_KEY))
+            for flag in (("-U", good), ("-I", SSH_KEY)):
+                self.assertIn("configdrive is none", self.fails(REFUSED, *create, *flag, "--configdrive", "none"))
+            self.sf(*create, "-U", good, "-I", SSH_KEY)
+            self.addCleanup(self.sf, noun, "delete", "broken")
+        self.assertIn("a tab", self.fails(REFUSED, "group", "set", "broken", "-U", bad))
+        whole = {"name": "broken", "image": self.empty, "memory": 128, "user_data": bad, "replace": True}
+        self.assertEqual("user_data", self.client.request("PUT", "/instances/broken", whole).json.get("field"))
+
+        for table, column in (("instances", "spec"), ("instance_groups", "wanted")):
+            self.bed.sql(self.node.database, f"UPDATE {table} SET {column} = REPLACE({column}, '{good}', '{bad}'),"
+                                             f" version = version + 1 WHERE namespace = '{self.client.namespace}'")
+        wait_for(lambda: self.client.show("broken")["user_data"] == bad, 15, "the node has the stored user data")
+        self.client.wait(self.client.call("POST", "/instances/broken/rebuild")["uuid"], "created")
+        self.client.call("PUT", "/instances/broken", {**whole, "memory": 192})
+        self.sf("group", "set", "broken", "--memory", "192")
+        self.assertEqual(bad, self.client.show("broken-1")["user_data"])
+
+    def test_a_path_in_place_of_user_data_is_named(self) -> None:
         self.assertIn("literal text './db.yaml'", self.apply("--dry-run", user_data="./db.yaml"))
 
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:

@@ -158,16 +158,15 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         done = self.run_sf(
             "--json", "instance", "create", "flagged", "1", "0.25G", "-d", self.empty, "-d", "1G",
             "-D", "size=1,bus=usb", "-f", "deck@10.6.0.9", "--ports", "22", "-I", SSH_KEY, "-U", script,
-            "-s", "sf-agent", "-p", self.node.name, "-V", "model=vga,memory=8192,vdi=vnc", "--configdrive", "none")
-        self.assertEqual((0, "sf: warning: ssh_key and user_data have no effect, because configdrive is none\n"),
-                         (done.returncode, done.stderr))
+            "-s", "sf-agent", "-p", self.node.name, "-V", "model=vga,memory=8192,vdi=vnc")
+        self.assertEqual((0, ""), (done.returncode, done.stderr))
         made = json.loads(done.stdout)
         self.assertEqual(
-            (256, SSH_KEY, script, ["sf-agent"], self.node.name, "none",
+            (256, SSH_KEY, script, ["sf-agent"], self.node.name, "openstack-disk",
              {"model": "vga", "memory": 8192, "vdi": "vnc"}),
             tuple(made[key] for key in ("memory", "ssh_key", "user_data", "side_channels", "node",
                                         "configdrive", "video")))
-        self.assertEqual([("vda", "virtio"), ("vdb", "virtio"), ("sdc", "usb")],
+        self.assertEqual([("vda", "virtio"), ("vdc", "virtio"), ("sdd", "usb")],
                          [(disk["device"], disk["bus"]) for disk in made["disks"]])
         interface, = made["interfaces"]
         self.assertEqual("10.6.0.9", interface["ipv4"])
