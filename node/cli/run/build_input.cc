@@ -38,14 +38,9 @@ std::optional<std::string> BuildInput::Expected() const {
   constexpr int kFirstByteMs = 300;
   if (kind_ != Kind::kStream) return digest_;
   pollfd readable = {.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-  ::poll(&readable, 1, kFirstByteMs);
+  if (::poll(&readable, 1, kFirstByteMs) <= 0) return std::nullopt;
   int waiting = 0;
   return ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0 ? std::nullopt : digest_;
-}
-
-bool BuildInput::IsIdle() const {
-  pollfd readable = {.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-  return kind_ == Kind::kStream && ::poll(&readable, 1, 0) == 0;
 }
 
 Result<int> BuildInput::Open() {

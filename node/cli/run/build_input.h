@@ -25,10 +25,8 @@ class BuildInput {
   BuildInput& operator=(const BuildInput&) = delete;
 
   /// Returns the digest of what a command would get. It reads nothing from a pipe, and gives the
-  /// writer only a moment for its first byte.
+  /// writer only a moment to close it: a pipe that stays open may bring anything.
   std::optional<std::string> Expected() const;
-  /// Returns whether it is an empty pipe whose writer may still send something.
-  bool IsIdle() const;
   /// Returns the descriptor for the command.
   Result<int> Open();
   /// Returns the digest of what the command got.

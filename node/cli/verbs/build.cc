@@ -165,17 +165,13 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   TRY(CheckNewImageName(client, name));
   BuildRecipe recipe = TRY(BuildRecipe::Read(client, job));
   std::string answer;
-  // Nothing can tell whether a person would type the same into a shell again.
-  if (Has(given, "command") && !Has(given, "fresh")) {
+  // Nothing can tell whether a person would type the same into a shell again, and only a command
+  // that runs makes the files of --out.
+  if (Has(given, "command") && !Has(given, "fresh") && job.out.empty()) {
     recipe.UseInput(input.Expected());
     const auto present = AskImage(client, name, &answer);
     if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
     if (present && TRY(IsRepeat(client, *present, recipe))) {
-      if (input.IsIdle())
-        Warn(
-            "standard input has no data yet, so it was not checked for changes; redirect it from a "
-            "file");
-      if (!job.out.empty()) Warn("nothing was copied for --out, because the command did not run");
       return Announce(
           answer, style,
           fmt::format("{} is unchanged; it was built {} ago (use --fresh to rebuild it)",
