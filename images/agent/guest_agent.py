@@ -49,7 +49,7 @@ HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
 INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runlevels/*/sf-agent*")
 COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-# The result of cloud-init and the login user, once the boot has ended. A full disk cannot keep them.
+# The result and warnings of cloud-init, and the login user, once the boot has ended. A full disk cannot keep them.
 settled: dict = {}
 
 
@@ -74,11 +74,23 @@ def read_cloud_init(name: str) -> dict:
         return {}
 
 
+def boot_warnings() -> list:
+    """cloud-init only warns if it ignores the user data. Older versions record no warnings."""
+    stages = [stage for stage in read_cloud_init("status.json").values() if isinstance(stage, dict)]
+    return [text for stage in stages for text in (stage.get("recoverable_errors") or {}).get("WARNING", [])]
+
+
+def as_lines(messages: list) -> str:
+    return "\n".join(" ".join(str(text).split())[:1000] for text in messages[:100])
+
+
 def boot_result() -> dict:
     """Returns nothing until the boot has ended. The result stays if `cloud-init clean` deletes its file."""
     result = read_cloud_init("result.json")
     if result:
         settled["result"] = result
+        if "warnings" not in settled:
+            settled["warnings"] = boot_warnings()
     return settled.get("result", {})
 
 
@@ -159,6 +171,9 @@ def report() -> dict:
     if result or (read_cloud_init("status.json").get("init") or {}).get("finished"):
         facts["login_user"] = login_user()
         facts["host_keys"] = "\n".join(read_text(path).strip() for path in sorted(glob.glob(HOST_KEYS)))
+    if result:
+        facts["errors"] = as_lines(result.get("errors") or [])
+        facts["warnings"] = as_lines(settled.get("warnings", []))
     # A boot that has failed may not have made the real user.
     if result and (facts["result"] or facts["login_user"] != "root"):
         remember_user(facts["login_user"])
@@ -349,6 +364,8 @@ class Agent:
         if command == "run":  # The next packet may kill it, even before its thread starts.
             running = self.command = Command(request, self.environment())
             slow["run"] = lambda _: self.run(running)
+        if "max-output" in request:  # This node takes the responses of a `run`, which have any bytes.
+            slow["execute"] = lambda _: self.run(Command({**request, "command": "run"}, self.environment()))
         if command in quick:
             self.attempt(quick[command], request)
         elif command in slow:
@@ -405,7 +422,7 @@ class Agent:
         The exit status precedes the rest, which may take long."""
         request = command.request
         output = {"stdout": bytearray(), "stderr": bytearray()}
-        timer = threading.Timer(request["timeout"], command.kill)
+        timer = threading.Timer(request.get("timeout"), command.kill)
 
         def take(stream: str, data: bytes) -> None:
             before = len(output[stream])

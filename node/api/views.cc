@@ -60,10 +60,12 @@ DiskView ToView(const InstanceDisk& disk) {
 std::optional<LoginView> ToView(const LoginFacts& login, PowerState power_state) {
   if (!login.boot) return std::nullopt;
   const bool runs = power_state == PowerState::kOn || power_state == PowerState::kPaused;
-  return LoginView{.user = IfSet(login.user),
-                   .host_keys = FindHostKeys(login.host_keys),
-                   .boot = runs ? *login.boot : BootState::kUnknown,
-                   .from_agent = login.from_agent};
+  return LoginView{
+      .user = IfSet(login.user),
+      .host_keys = FindHostKeys(login.host_keys),
+      .boot = runs ? *login.boot : BootState::kUnknown,
+      .from_agent = login.from_agent,
+      .error = runs && login.boot == BootState::kComplete ? IfSet(login.error) : std::nullopt};
 }
 
 }  // namespace

@@ -65,7 +65,10 @@ std::string WhyNotServing(const Group& group, const Instance& member) {
     return fmt::format("{} is {}", name, ToString(member.power_state));
   if (const auto port = ReadyPort(group.ready))
     return fmt::format("{} is not accepting connections on port {}", name, *port);
-  return name + (group.ready == "agent" ? ": agent is not responding" : " has just started");
+  if (group.ready == "agent") return name + ": agent is not responding";
+  if (member.member.needs_agent && !member.agent.has_answered())
+    return name + ": agent is not responding, unlike in the member that it replaces";
+  return name + " has just started";
 }
 
 }  // namespace sf

@@ -91,6 +91,7 @@ struct AgentFacts {
   double system_boot_time = 0;
 
   bool ready() const { return state.starts_with(kAgentReady); }
+  bool has_answered() const { return start_time > 0 || system_boot_time > 0 || ready(); }
   bool operator==(const AgentFacts&) const = default;
 };
 
@@ -100,6 +101,7 @@ struct LoginFacts {
   std::string user = {};
   std::string host_keys = {};  ///< One a line.
   bool from_agent = false;
+  std::string error = {};  ///< Why cloud-init has failed in this boot.
 
   bool operator==(const LoginFacts&) const = default;
 };
@@ -109,6 +111,7 @@ struct Membership {
   GroupId group;               ///< empty: it is in none
   std::string made_from = {};  ///< MarkOf() the request that it was made from
   bool ready = false;          ///< it has passed the test of its group
+  bool needs_agent = false;    ///< an agent has answered in a member that it replaces
   bool operator==(const Membership&) const = default;
 };
 

@@ -114,12 +114,14 @@ void ListFields(LoginFacts& login, auto field) {
   field("user", login.user, "login_user");
   field("host_keys", login.host_keys);
   field("from_agent", login.from_agent, "login_from_agent");
+  field("error", login.error, "boot_error");
 }
 
 void ListFields(Membership& member, auto field) {
   field("group", member.group, "group_uuid");
   field("made_from", member.made_from);
   field("ready", member.ready, "member_ready");
+  field("needs_agent", member.needs_agent, "member_needs_agent");
 }
 
 void ListFields(UndoOffer& undo, auto field) {

@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t kLongestLine = 4 << 10;
 constexpr std::size_t kLongestKeyList = 16 << 10;
 constexpr std::string_view kPrompt = " login: ";
+constexpr std::string_view kPanic = "Kernel panic - not syncing";
+constexpr std::string_view kCloudInitWarning = ".py[WARNING]: ";
 /// Linux prints this only if it neither reboots nor starts a crash kernel.
 constexpr std::string_view kHaltedByPanic = "---[ end Kernel panic";
 constexpr std::array<std::string_view, 3> kLastWords = {
@@ -74,14 +76,22 @@ void ConsoleSigns::Read(std::string_view text) {
 
 void ConsoleSigns::ReadKernelLine(std::string_view line) {
   if (Mentions(line, kHaltedByPanic)) ends_with_panic_ = true;
-  if (std::ranges::none_of(kLastWords, [line](auto words) { return Mentions(line, words); }))
-    return;
-  ends_with_reboot_ = true;
+  const bool panics = Mentions(line, kPanic) && !Mentions(line, kHaltedByPanic);
+  const bool reboots =
+      std::ranges::any_of(kLastWords, [line](auto words) { return Mentions(line, words); });
+  if (!panics && !reboots) return;
+  if (boot() == BootState::kComplete) ForgetPanics();
+  if (panics) ++panics_;
+  ends_with_reboot_ = reboots;
   ++reboots_;
+  error_.clear();
   has_cloud_init_ = has_finished_ = has_keys_ = has_user_ = has_prompt_ = false;
 }
 
 void ConsoleSigns::ReadLine(std::string_view line) {
+  if (error_.empty() && has_cloud_init_ && Mentions(line, kCloudInitWarning))
+    error_ =
+        FindCloudInitFailure(line.substr(line.find(kCloudInitWarning) + kCloudInitWarning.size()));
   if (Mentions(line, "Cloud-init v. ")) {
     if (Mentions(line, "running 'init-local'")) has_keys_ = has_user_ = has_finished_ = false;
     has_cloud_init_ = true;
@@ -110,6 +120,19 @@ BootState ConsoleSigns::boot() const {
     return has_finished_ || has_keys_ ? BootState::kComplete : BootState::kConfiguring;
   if (has_prompt_ || (has_keys_ && has_user_)) return BootState::kComplete;
   return has_keys_ ? BootState::kConfiguring : BootState::kUnknown;
+}
+
+std::string_view FindCloudInitFailure(std::string_view warnings) {
+  constexpr std::array<std::string_view, 6> kFailures = {
+      "Failed loading yaml blob",       "Ignoring jinja template", "Unhandled non-multipart",
+      "Unhandled unknown content-type", "Failed to run module",    "Running module "};
+  while (!warnings.empty()) {
+    const std::string_view line = warnings.substr(0, warnings.find('\n'));
+    if (std::ranges::any_of(kFailures, [line](auto words) { return line.starts_with(words); }))
+      return line;
+    warnings.remove_prefix(std::min(line.size() + 1, warnings.size()));
+  }
+  return {};
 }
 
 std::string MarkPresentBoot(std::string log, std::size_t bytes_since_start) {

@@ -22,8 +22,14 @@ class ConsoleSigns {
   bool ends_with_panic() const { return ends_with_panic_; }
   /// Whether the last line is that of a kernel that reboots or powers off.
   bool ends_with_reboot() const { return ends_with_reboot_; }
-  /// How many such lines were read.
+  /// How many kernels have ended, with such a line or with a panic.
   int reboots() const { return reboots_; }
+  /// How many kernels have panicked since the last complete boot.
+  int panics() const { return panics_; }
+  /// Call this if a boot is complete, although the console may not show that.
+  void ForgetPanics() { panics_ = 0; }
+  /// The first failure that cloud-init has printed in the last boot, or an empty text.
+  const std::string& error() const { return error_; }
   const std::string& user() const { return user_; }
   const std::vector<std::string>& host_keys() const { return host_keys_; }
 
@@ -39,6 +45,7 @@ class ConsoleSigns {
   bool ends_with_panic_ = false;
   bool ends_with_reboot_ = false;
   int reboots_ = 0;
+  int panics_ = 0;
 
   // These are the signs of the last boot.
   bool has_cloud_init_ = false;
@@ -46,7 +53,12 @@ class ConsoleSigns {
   bool has_keys_ = false;
   bool has_user_ = false;
   bool has_prompt_ = false;
+  std::string error_;
 };
+
+/// Returns the line of cloud-init's `warnings` which says that a module has failed or that user
+/// data was ignored, or an empty text. Many images cause other warnings, and work.
+std::string_view FindCloudInitFailure(std::string_view warnings);
 
 /// Returns `log`, the end of a console's output, with a line that shows where the present boot
 /// begins. The machine was last started or reset `bytes_since_start` before the end. A later reboot

@@ -19,9 +19,9 @@ enum class BootState : std::uint8_t {
   kConfiguring,  ///< cloud-init, or a program in its place, is at work.
   kComplete,
   kStopping,  ///< The guest shuts down, or was asked to.
-  // A guest can fake these two, so they may change only what is displayed.
+  // A guest can fake these two, so a node only displays them.
   kSilent,    ///< Unlike an earlier boot, this one has given no sign for a while.
-  kPanicked,  ///< The guest's kernel has halted after a panic.
+  kPanicked,  ///< The guest's kernel has halted after a panic, or panics at each boot.
 };
 
 constexpr auto NamesOf(BootState /*any*/) {
@@ -44,6 +44,7 @@ struct LoginView {
   std::vector<std::string> host_keys;
   BootState boot = BootState::kUnknown;
   bool from_agent = false;
+  std::optional<std::string> error = {};
 };
 
 void ListApiFields(LoginView& login, auto field) {
@@ -53,10 +54,14 @@ void ListApiFields(LoginView& login, auto field) {
   field("boot", login.boot,
         {.about = "Boot progress; unknown if the guest has reported nothing yet or is powered off. "
                   "silent: unlike an earlier boot, this one has reported nothing for 30 s. "
-                  "panicked: the console ends with a kernel panic"});
+                  "panicked: the console ends with a kernel panic, or shows three without a "
+                  "complete boot"});
   field("from_agent", login.from_agent,
         {.about = "Whether this was reported by the config drive's agent rather than read from the "
                   "console"});
+  field("error", login.error,
+        {.about = "cloud-init's error, if it has failed or ignored the user data in this boot",
+         .omitted_if_unset = true});
 }
 
 // Guests are not trusted, and what they report ends up in commands and in files of ssh.

@@ -14,7 +14,7 @@ const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
 // The node gives these verdicts on a boot.
 const VERDICTS = {
   silent: ["notice", "This boot has printed nothing to the console. Take a screenshot to see why."],
-  panicked: ["problem", "The guest has halted after a kernel panic. Read the console output, then force a reboot."],
+  panicked: ["problem", "The guest had a kernel panic. Read the console output, then force a reboot."],
 };
 
 export const isBooting = ({ status, login, has_agent: hasAgent }) =>
@@ -24,12 +24,13 @@ export const isBooting = ({ status, login, has_agent: hasAgent }) =>
 const isSlowNode = (node, notices) => notices.some(({ name, causes }) =>
   ["Overloaded", "DiskSlow"].includes(name) && causes.some((cause) => cause.split(": ")[0].split(", ").includes(node)));
 
-/** `fetched` are the artifacts that the instance waits for. Nothing is shown once the boot is complete. */
+/** `fetched` are the artifacts that the instance waits for. Nothing is shown once the boot has succeeded. */
 export function bootOf(instance, fetched, notices) {
   const boot = instance.login?.boot ?? "unknown";
   const isStarting = instance.status === "starting";
   if (instance.status === "running" && boot === "stopping") return h("p", { class: "card", key: "stop" }, "The guest is shutting down.");
   if (Object.hasOwn(VERDICTS, boot)) return h("p", { class: VERDICTS[boot][0], key: "verdict", role: "status" }, VERDICTS[boot][1]);
+  if (instance.login?.error) return h("p", { class: "problem", key: "verdict", role: "status" }, `cloud-init failed: ${instance.login.error}`);
   if (!isBooting(instance)) return null;
   const isSlow = isSlowNode(instance.node, notices);
   const present = isStarting ? Number(fetched.length === 0) : 2;

@@ -121,7 +121,7 @@ export function facts(rows) {
 const WORDS = { created: "ready", initial: "preparing", "delete-wait": "deleting", error: "failed", alive: "up" };
 const COLOURS = {
   good: ["running", "ready", "up", "complete", "connected", "free"],
-  bad: ["failed", "dead", "unreachable", "missing", "disconnected", "lost", "unusable", "gone"],
+  bad: ["failed", "panicked", "dead", "unreachable", "missing", "disconnected", "lost", "unusable", "gone"],
   still: ["off", "deleted", "stopped"],
 };
 

@@ -40,7 +40,9 @@ const ageOf = ({ created_at: since, created_by: creator }) =>
 export function listInstances(place, tools, empty, { isOfOneNamespace = false } = {}) {
   const columns = [
     ["Name", (one) => [link(one.name, "instances", one.uuid), " ", tagBadges(one)], (one) => one.name],
-    ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message),
+    ["State", (one) => [badge(one.status === "running" && one.login?.boot === "panicked" ? "panicked" : one.status),
+      one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message),
+      one.login?.error && h("span", { class: "why", title: one.login.error }, "cloud-init failed"),
       one.stop_at && h("span", { class: "line none" }, "stops ", countdown(one.stop_at))], (one) => one.status],
     ...isOfOneNamespace ? [] : namespaceColumn(),
     ["Addresses", addressLines, (one) => addressesOf(one).join(" ")],

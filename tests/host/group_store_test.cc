@@ -17,6 +17,7 @@ struct GroupStoreTest : TestStore {
   Tenure tenure;
   NetworkId network{MakeUuid()};
   Group group;
+  bool has_agent = true;
 
   explicit GroupStoreTest(std::int64_t keep = 2) {
     REQUIRE(role.Claim(n1, 0));
@@ -40,6 +41,7 @@ struct GroupStoreTest : TestStore {
   Result<Instance> MakeMember(int number, bool floats = false) {
     Instance wanted = Wanted();
     wanted.spec.name = MemberName(group, number);
+    wanted.spec.has_agent = has_agent;
     wanted.spec.interfaces.emplace_back().network = network;
     wanted.spec.interfaces.back().floating = floats;
     wanted.member = {group.uuid, MarkOf(group.wanted)};
@@ -56,6 +58,26 @@ struct GroupStoreTest : TestStore {
     REQUIRE(instances.Deleted(id));
   }
 };
+
+TEST_CASE("GroupStore: a member needs an agent if one has answered in its place", "[host]") {
+  GroupStoreTest store;
+  const auto make = [&store](int number) {
+    return store.instances.Find(store.MakeMember(number).value().uuid).value();
+  };
+  Instance member = make(1);
+  CHECK_FALSE(member.member.needs_agent);
+  REQUIRE(store.database.Execute("UPDATE instances SET agent_start_time = 1"));
+  CHECK_FALSE(make(2).member.needs_agent);
+  REQUIRE(store.database.Execute("UPDATE instance_groups SET surge = TRUE"));
+  CHECK(make(3).member.needs_agent);
+  // The first replacement never boots, and passes the need on.
+  for (const bool has_agent : {true, true, false}) {
+    store.End(member.uuid);
+    store.has_agent = has_agent;
+    member = make(1);
+    CHECK(member.member.needs_agent == has_agent);
+  }
+}
 
 TEST_CASE("GroupStore: the next member has the addresses of the one before it", "[host]") {
   GroupStoreTest store;

@@ -18,6 +18,11 @@
 namespace sf::api::groups {
 namespace {
 
+bool HasPanicked(const Instance& member) {
+  return member.state == InstanceState::kCreated && member.power_state == "on" &&
+         member.login.boot == BootState::kPanicked;
+}
+
 /// The cluster has yet to replace a member that is lost or outdated.
 GroupMemberState StateOf(const Instance& member, const std::string& mark) {
   using enum GroupMemberState;
@@ -26,6 +31,7 @@ GroupMemberState StateOf(const Instance& member, const std::string& mark) {
   if (IsEnding(member.state))
     return member.state == InstanceState::kDeleted ? kDeleted : kDeleteWait;
   if (member.member.made_from != mark) return kOutdated;
+  if (HasPanicked(member)) return kError;
   if (member.power_state == PowerState::kPaused) return kPaused;
   if (member.power_state == PowerState::kOff || member.power_state == PowerState::kCrashed)
     return kOff;
@@ -51,6 +57,11 @@ Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
     shown.node = member.node.value;
     shown.state = StateOf(member, mark);
     if (!Serves(member)) shown.reason = WhyNotServing(group, member);
+    // The keeper ignores a panic, because a guest can fake it. But a client should stop waiting.
+    if (HasPanicked(member) && shown.state == GroupMemberState::kError) {
+      shown.reason = member.spec.name + " had a kernel panic";
+      if (!view.problem) view.problem = shown.reason;
+    }
     for (const Interface& nic : member.interfaces) {
       for (const std::string& address : {nic.ipv4, nic.floating}) {
         if (!address.empty()) shown.addresses.push_back(address);

@@ -15,11 +15,28 @@ std::string ExplainBoot(const InstanceView& instance) {
              ScreenshotCommand(ref);
     case BootState::kPanicked:
       return fmt::format(
-          "the guest has halted after a kernel panic; see sf instance consoledata {0}, then run sf "
-          "instance reboot --hard {0}",
+          "the guest had a kernel panic; see sf instance consoledata {0}, then run sf instance "
+          "reboot --hard {0}",
           ref);
     default: return "";
   }
+}
+
+std::string ExplainSetup(const InstanceView& instance) {
+  if (!instance.login || !instance.login->error) return "";
+  return fmt::format("cloud-init failed in {}: {}", ReferenceTo(instance.name_space, instance.name),
+                     *instance.login->error);
+}
+
+bool HasPanicked(const InstanceView& instance) {
+  return instance.login && instance.login->boot == BootState::kPanicked;
+}
+
+bool PanicWatch::IsConfirmed(const InstanceView& instance) {
+  constexpr std::chrono::seconds kUntilNextPing{18};
+  const auto now = std::chrono::steady_clock::now();
+  since_ = HasPanicked(instance) ? std::optional(since_.value_or(now)) : std::nullopt;
+  return since_ && now - *since_ >= kUntilNextPing;
 }
 
 std::string ScreenshotCommand(const std::string& ref) {

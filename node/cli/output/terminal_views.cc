@@ -28,6 +28,13 @@ std::string Capitalised(std::string_view text) {
   return word;
 }
 
+std::string StatusInWords(const InstanceView& instance) {
+  std::string status = Capitalised(ToString(instance.status));
+  if (instance.status != InstanceStatus::kRunning) return status;
+  if (HasPanicked(instance)) return "Panicked";
+  return ExplainSetup(instance).empty() ? status : status + " (cloud-init failed)";
+}
+
 std::string ImageInWords(const DiskSpec& disk) {
   const std::string base = disk.base.value_or("");
   return base.empty() ? "blank" : WithoutQueries(base);
@@ -77,7 +84,7 @@ Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePo
     published.push_back(fmt::format("{}:{}{} to {}{}", port.address, port.port,
                                     SuffixOf(port.protocol), port.to, OnlyFrom(port.from)));
   return {{"Name", instance.name},
-          {"State", Capitalised(ToString(instance.status))},
+          {"State", StatusInWords(instance)},
           {"Error", instance.error_message},
           {"Addresses", instance.interfaces, Format::kAddresses},
           {"Published ports", WithCommas(published)},
@@ -111,6 +118,7 @@ Cells InstanceDetails(const InstanceView& instance) {
                  {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
                  {"TPM", instance.windows ? "2.0" : ""},
                  {"Boot", BootInWords(instance)},
+                 {"Boot error", login.error},
                  {"Agent", instance.agent_state == kAgentNoContact ? "" : instance.agent_state},
                  {"Login user", login.user}};
   for (const std::string& key : SplitAt(instance.ssh_key.value_or(""), '\n'))
@@ -201,7 +209,7 @@ Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string
   const auto describe = [](const InstanceView& instance) -> Cells {
     return {{"UUID", instance.uuid},
             {"NAME", instance.name},
-            {"STATE", Capitalised(ToString(instance.status))},
+            {"STATE", StatusInWords(instance)},
             {"NAMESPACE", instance.name_space},
             {"CPUS", instance.cpus},
             {"MEMORY", MemoryInWords(instance.memory_mb)},

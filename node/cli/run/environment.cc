@@ -42,17 +42,16 @@ Result<void> Add(Variables& variables, std::string_view entry, const std::string
 }
 
 /// Other readers of such files remove quotes, and let them enclose several lines.
-void WarnOfQuotes(std::string_view entry, const std::string& where) {
+Result<void> CheckQuotes(std::string_view entry, const std::string& where) {
   const std::size_t equals = entry.find('=');
   const std::string_view value = equals == std::string_view::npos ? "" : entry.substr(equals + 1);
-  if (!value.starts_with('"') && !value.starts_with('\'')) return;
-  if (value.find(value.front(), 1) != std::string_view::npos) {
-    Warn(where + ": the quotes are part of the value, as with docker run");
-  } else {
-    Warn(where +
-         ": unterminated quote; the value ends at the end of the line, as with docker run; use -e "
-         "NAME for a multi-line value");
+  if (!value.starts_with('"') && !value.starts_with('\'')) return {};
+  if (value.find(value.front(), 1) == std::string_view::npos) {
+    return Fail(Code::kInvalid, "{}: unterminated quote; use -e NAME for a multi-line value",
+                where);
   }
+  Warn(where + ": the quotes are part of the value, as with docker run");
+  return {};
 }
 
 Result<void> AddFile(Variables& variables, const std::string& file) {
@@ -67,7 +66,7 @@ Result<void> AddFile(Variables& variables, const std::string& file) {
     if (entry.starts_with(kExport)) entry.remove_prefix(kExport.size());
     const std::string where = fmt::format("line {} of {}", number, file);
     TRY(Add(variables, entry, where));
-    WarnOfQuotes(entry, where);
+    TRY(CheckQuotes(entry, where));
   }
   return {};
 }

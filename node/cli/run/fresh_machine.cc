@@ -9,6 +9,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/files/stored_images.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/take_member.h"
 #include "node/cli/run/waiter.h"
@@ -102,8 +103,10 @@ Result<void> FreshMachine::AddOwnKey() {
     keys_ += "\n" + named->text;
   } else if (job_.keep) {
     const auto own = EnsureOwnKey();
-    if (own) keys_ += "\n" + own->text;
-    if (!own) Warn(own.error().message);
+    if (!own)
+      return Fail(Code::kInvalid, "--keep requires your SSH key: {}; name one with -i",
+                  own.error().message);
+    keys_ += "\n" + own->text;
   }
   return {};
 }
@@ -148,7 +151,8 @@ Result<InstanceView> FreshMachine::CreateWithNetwork(json body) {
   // The cluster deletes the network once the machine is gone.
   const auto deleted = OutlastOutage(
       client_, [this] { return client_.Call(endpoints::kDeleteNetwork, {network_}); });
-  if (!deleted) Warn(deleted.error().message);
+  if (!deleted)
+    Warn(fmt::format("cannot delete network {}: {}", job_.name, deleted.error().message));
   return made;
 }
 
@@ -156,6 +160,11 @@ Result<void> FreshMachine::AwaitBoot() {
   const bool trusts = Has(job_.given, "trust-first-key");
   auto booted =
       AwaitGuest(client_, guest_, trusts ? Awaited::kSshServer : Awaited::kHostKeys, job_.silence);
+  if (const std::string failure = ExplainSetup(guest_.instance); booted && !failure.empty()) {
+    // Without user data, the fault is the image's, and nothing that the job asked for is missing.
+    if (guest_.instance.user_data) booted = Fail(Code::kConflict, "{}", failure);
+    if (booted) Warn(failure);
+  }
   if (booted) return {};
   TRY(HeldInterruption::Check());
   ShowConsole(client_, guest_);

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "node/base/reference.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/run/outage.h"
 #include "node/types/endpoints/instances.h"
@@ -49,6 +50,8 @@ void WarnAndStop(int signal) {
 
 LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bool keep)
     : client_(client), uuid_(instance.uuid), keep_(keep) {
+  tender_ = std::jthread(
+      [this, settings = client.settings()](const std::stop_token& stop) { Tend(stop, settings); });
   if (keep) {
     fmt::print(stderr, "sf: keeping {0}; to delete it: sf instance rm {0}\n",
                ReferenceTo(instance.name_space, instance.name));
@@ -56,14 +59,12 @@ LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bo
   }
   on_stop_ = std::signal(SIGTSTP, SIG_IGN);
   if (on_stop_ != SIG_IGN) CatchNextStop();
-  renewer_ = std::jthread(
-      [this, settings = client.settings()](const std::stop_token& stop) { Renew(stop, settings); });
 }
 
 LeasedMachine::~LeasedMachine() {
   if (keep_) return;
   std::signal(SIGTSTP, on_stop_);
-  renewer_.request_stop();
+  tender_.request_stop();
   constexpr auto kRestartOfDaemon = 20s;
   const auto deleted = OutlastOutage(
       client_, [this] { return client_.Call(endpoints::kDeleteInstance, {uuid_}); },
@@ -77,23 +78,30 @@ Result<void> LeasedMachine::Check() const {
   if (gone_)
     return Fail(Code::kNotFound,
                 "the machine was deleted; for the reason, see sf instance events {}", uuid_);
+  if (has_panicked_) return Fail(Code::kConflict, "the guest had a kernel panic");
   return HeldInterruption::Check();
 }
 
-void LeasedMachine::Renew(const std::stop_token& stop, Settings settings) {
+void LeasedMachine::Tend(const std::stop_token& stop, Settings settings) {
   settings.timeout = 10s;
   ApiClient client(std::move(settings));
   std::mutex mutex;
   std::unique_lock lock(mutex);
   std::condition_variable_any sleeper;
-  bool is_late = false;
+  PanicWatch panic;
+  bool is_urgent = false;
   const auto is_stopped = [&stop] { return stop.stop_requested(); };
-  while (!gone_ && !sleeper.wait_for(lock, stop, is_late ? 2s : 10s, is_stopped)) {
-    const auto renewed = client.Call(endpoints::kRenewLease, {uuid_});
-    is_late = !renewed && renewed.error().code == Code::kUnavailable;
-    if (renewed || is_late) continue;
+  while (!gone_ && !sleeper.wait_for(lock, stop, is_urgent ? 2s : 10s, is_stopped)) {
+    if (!keep_) {
+      const auto renewed = client.Call(endpoints::kRenewLease, {uuid_});
+      is_urgent = !renewed && renewed.error().code == Code::kUnavailable;
+      if (is_urgent) continue;
+    }
     const auto instance = client.Call(endpoints::kGetInstance, {uuid_});
-    gone_ = instance && IsEnding(instance->state);
+    if (!instance) continue;
+    gone_ = IsEnding(instance->state);
+    has_panicked_ = panic.IsConfirmed(*instance);
+    is_urgent = HasPanicked(*instance);
   }
 }
 

@@ -11,7 +11,8 @@
 
 namespace sf::cli {
 
-/// Holds an instance for one job. It renews the lease, and its destructor deletes the instance.
+/// Holds an instance for one job. It renews the lease and watches for a kernel panic, and its
+/// destructor deletes the instance.
 class LeasedMachine {
  public:
   /// With `keep`, the instance has no lease, and stays.
@@ -24,7 +25,7 @@ class LeasedMachine {
   Result<void> Check() const;
 
  private:
-  void Renew(const std::stop_token& stop, Settings settings);
+  void Tend(const std::stop_token& stop, Settings settings);
 
   ApiClient& client_;
   const std::string uuid_;
@@ -32,7 +33,8 @@ class LeasedMachine {
   const bool keep_;
   void (*on_stop_)(int) = nullptr;  ///< the handler of Ctrl-Z before this object
   std::atomic<bool> gone_ = false;
-  std::jthread renewer_;
+  std::atomic<bool> has_panicked_ = false;
+  std::jthread tender_;
 };
 
 }  // namespace sf::cli

@@ -10,6 +10,7 @@
 
 #include "node/base/reference.h"
 #include "node/base/uuid.h"
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/waiter.h"
 #include "node/cli/verbs/instance_request.h"
@@ -123,6 +124,7 @@ class MemberWaiter {
       return Fail(Code::kNotReady, "{}: {}", refusal, cause);
     };
     if (group.keep == 0) return fail("the group is set to keep 0 members");
+    if (group.problem && HaveAllPanicked(group)) return fail(*group.problem);
     FindShortage(group);
     const Shortage shortage = lack_.shortage;
     if (shortage == Shortage::kPermanent && group.members.empty()) return fail(lack_.message);
@@ -137,6 +139,15 @@ class MemberWaiter {
   Elapsed waited() const { return waiter_.waited(); }
 
  private:
+  bool HaveAllPanicked(const GroupView& group) {
+    const auto has_failed = [](const GroupMemberView& member) {
+      return member.state == GroupMemberState::kError;
+    };
+    if (group.members.empty() || !std::ranges::all_of(group.members, has_failed)) return false;
+    return panic_.IsConfirmed(client_.Call(endpoints::kGetInstance, {group.members.front().uuid})
+                                  .value_or(InstanceView()));
+  }
+
   /// Asks the node now and then what keeps the group from making a missing member.
   void FindShortage(const GroupView& group) {
     if (std::ssize(group.members) >= group.keep) {
@@ -154,6 +165,7 @@ class MemberWaiter {
   ApiClient& client_;
   const Job& job_;
   Waiter waiter_;
+  PanicWatch panic_;
   Error lack_;
   Elapsed next_check_{}, was_sound_{};
 };

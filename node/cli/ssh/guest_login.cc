@@ -71,7 +71,7 @@ class ServerWatch {
   }
 
   Clock::duration TimeForGreeting(const Guest& guest) const {
-    if (!gives_up_early_) return kGreetingPatience;
+    if (!gives_up_early_ && !HasPanicked(guest.instance)) return kGreetingPatience;
     if (!ExplainBoot(guest.instance).empty()) return kGreetingAfterVerdict;
     return std::max<Clock::duration>(absent_since_ + kLongestAbsence - Clock::now(), 1s);
   }
@@ -143,9 +143,7 @@ std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   if (guest.login.host_keys.empty() &&
       ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
     return fmt::format("{} failed to boot: its disk is full", name);
-  if (guest.login.from_agent && guest.instance.agent_state == kAgentDegraded)
-    return fmt::format("cloud-init failed in {0}; see sf instance consoledata {0}", name);
-  return "";
+  return ExplainSetup(guest.instance);
 }
 
 tl::unexpected<Error> DidNotComeUp(const Guest& guest, const std::string& cause,
@@ -192,6 +190,7 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
 
   Progress progress("the guest is not affected");
   ServerWatch server(silence, awaited == Awaited::kSshServerOrCause);
+  PanicWatch panic;
   std::string console;
   Elapsed changed{};
   Elapsed looked{};
@@ -203,10 +202,10 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       const bool has_keys =
           guest.login.boot == BootState::kComplete && !guest.login.host_keys.empty();
       const std::string failure = WhyBootFailed(client, guest);
-      if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest))) {
-        if (!failure.empty()) Hint(failure);
+      if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest)))
         return true;
-      }
+      if (panic.IsConfirmed(guest.instance))
+        return Fail(Code::kTimeout, "{}: {}", name, ExplainBoot(guest.instance));
       if (!failure.empty() && !has_keys) return Fail(Code::kNotReady, "{}", failure);
     } else {
       changed = waited;
@@ -250,6 +249,8 @@ Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance, Awaite
     return Fail(Code::kNotReady, "{}", arrived.error().message);
   if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
   if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
+  if (const std::string failure = ExplainSetup(guest.instance); arrived && !failure.empty())
+    Hint(failure);
   if (guest.login.host_keys.empty()) {
     Hint(fmt::format("{} has not reported its host keys; trusting the first one it presents",
                      instance.name));

@@ -29,13 +29,14 @@ struct Guest {
 enum class Awaited : std::uint8_t {
   kHostKeys,   ///< The boot is complete, and the host keys are known.
   kSshServer,  ///< The guest is not known to be booting, and its SSH server answers.
-  /// The same, but a person waits. So a guest that has panicked, or has booted and still does not
-  /// answer at its address, ends the wait early, with kTimeout.
+  /// The same, but a person waits. So any verdict on the boot, or a guest that has booted and still
+  /// does not answer at its address, ends the wait early, with kTimeout.
   kSshServerOrCause,
 };
 
 /// Waits for `guest`, and updates it. Returns kNotReady if its console has been silent for
-/// `silence` or its boot has failed, and kConflict if it is off or in error.
+/// `silence` or its boot has failed, kTimeout after a kernel panic, and kConflict if it is off or
+/// in error.
 Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
                         std::chrono::seconds silence);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/cli/output/boot_verdict.h"
 #include "node/cli/ssh/ssh_session.h"
 
 #include <fcntl.h>
@@ -134,6 +135,7 @@ Result<void> SshSession::CheckInstance() {
   const std::lock_guard lock(asking_);
   const auto instance = asker_.Call(endpoints::kGetInstance, {uuid_});
   if (instance) {
+    if (HasPanicked(*instance)) return Fail(Code::kConflict, "{}", ExplainBoot(*instance));
     const bool may_answer =
         instance->state == InstanceState::kCreated && instance->power_state != PowerState::kOff;
     return may_answer ? Result<void>() : CheckRuns(*instance);

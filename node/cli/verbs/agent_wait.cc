@@ -22,6 +22,7 @@ using enum AgentOperationState;
 
 /// Most operations begin sooner, and need no further requests.
 constexpr auto kQueueCheckPeriod = 2s;
+constexpr auto kPanicCheckPeriod = 4s;
 
 std::string FirstCommandField(const AgentOperationView& operation, const char* field) {
   return operation.commands.empty() ? "" : TextAt(operation.commands.front(), field);
@@ -42,16 +43,19 @@ std::string Describe(const AgentOperationView& operation) {
                      what.substr(0, what.find('\n')));
 }
 
-/// Finds out why an operation is still queued.
+/// Finds out why an operation is still queued, or will never end.
 class QueueCheck {
  public:
   QueueCheck(ApiClient& client, const Progress& progress) : client_(client), progress_(progress) {}
 
-  /// Fails if the guest cannot begin `operation`. A node that does not answer is no reason.
+  /// Fails if the guest cannot go on with `operation`. A node that does not answer is no reason.
   Result<void> Run(const AgentOperationView& operation, Elapsed waited) {
-    if (operation.state != kQueued || waited - checked_ < kQueueCheckPeriod) return {};
+    if (waited - checked_ < (operation.state == kQueued ? kQueueCheckPeriod : kPanicCheckPeriod))
+      return {};
     checked_ = waited;
     const auto instance = client_.Call(endpoints::kGetInstance, {operation.instance_uuid});
+    if (instance && panic_.IsConfirmed(*instance)) TRY(CheckCanBegin(*instance, waited));
+    if (operation.state != kQueued) return {};
     const auto queue = client_.Call(endpoints::kListAgentOperations, {operation.instance_uuid});
     if (!instance || !queue || queue->empty()) return {};
     TRY(CheckCanBegin(*instance, waited));
@@ -90,6 +94,7 @@ class QueueCheck {
 
   ApiClient& client_;
   const Progress& progress_;
+  PanicWatch panic_;
   Elapsed checked_{};
   Elapsed alive_{};
   std::string ahead_;

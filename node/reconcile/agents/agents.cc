@@ -293,7 +293,7 @@ void Agents::Record(Session& session) {
   });
 }
 
-// Only a reset ends a real panic, so a guest that fakes many gets one event.
+// A guest that fakes many panics gets one event until its next reset.
 void Agents::ReportPanic(Session& session) {
   if (session.has_reported_panic || session.recorded_login.boot != BootState::kPanicked) return;
   session.has_reported_panic = SubmitShort([this, id = session.id] {

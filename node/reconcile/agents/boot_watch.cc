@@ -3,11 +3,14 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <cctype>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/base/json_text.h"
+#include "node/base/text.h"
 
 namespace sf::reconcile {
 namespace {
@@ -18,6 +21,24 @@ constexpr std::size_t kLongestKeyList = 32 << 10;
 
 bool SaysBooted(const json& packet) {
   return packet.value("result", json()) == true || TextAt(packet, "message") == "degraded";
+}
+
+/// Makes a guest's message one short line.
+std::string AsErrorLine(std::string_view message) {
+  constexpr std::size_t kMaxBytes = 1000;
+  std::string line(Trimmed(message.substr(0, kMaxBytes)));
+  std::ranges::replace_if(line, [](unsigned char c) { return std::iscntrl(c) != 0; }, ' ');
+  return line;
+}
+
+/// The console fills in for an older cloud-init, which records no warnings, and for our agent of
+/// 0.6.0, which sends no texts.
+std::string ErrorIn(const json& packet, const ConsoleSigns& console) {
+  std::string error = TextAt(packet, "errors");
+  if (error.empty()) error = FindCloudInitFailure(TextAt(packet, "warnings"));
+  if (error.empty()) error = console.error();
+  if (error.empty() && TextAt(packet, "message") == "degraded") error = "see the console output";
+  return AsErrorLine(error);
 }
 
 void Learn(LoginFacts& facts, const std::string& user, const std::vector<std::string>& host_keys) {
@@ -37,6 +58,8 @@ BootWatch::BootWatch(LoginFacts known, Time now)
 LoginFacts BootWatch::facts() const {
   LoginFacts facts = facts_;
   if (verdict_) facts.boot = verdict_;
+  if (signs_.panics() >= kMaxPanics && facts_.boot != BootState::kComplete)
+    facts.boot = BootState::kPanicked;
   return facts;
 }
 
@@ -56,6 +79,7 @@ void BootWatch::ReadConsole(std::string_view text, Time now) {
   }
   if (has_own_agent_) return;
   Learn(facts_, signs_.user(), signs_.host_keys());
+  if (!signs_.error().empty()) facts_.error = AsErrorLine(signs_.error());
   if (signs_.boot() == before) return;
   facts_.boot = signs_.boot();
   if (!signs_.host_keys().empty()) facts_.from_agent = false;
@@ -64,6 +88,7 @@ void BootWatch::ReadConsole(std::string_view text, Time now) {
 void BootWatch::NoteOwnReboot() {
   if (facts_.boot == BootState::kComplete) if_not_rebooted_ = facts_.boot;
   has_own_agent_ = false;
+  facts_.error.clear();
   if_not_stopped_ = BootState::kUnknown;
   if (facts_.boot != BootState::kStopping) facts_.boot = BootState::kUnknown;
 }
@@ -102,12 +127,14 @@ void BootWatch::HearOwnAgent(const json& packet, Time now) {
   if (facts_.boot == BootState::kStopping && command != "agent-start") return;
   has_own_agent_ = facts_.from_agent = true;
   facts_.boot = SaysBooted(packet) ? BootState::kComplete : BootState::kConfiguring;
+  facts_.error = ErrorIn(packet, signs_);
   Learn(facts_, TextAt(packet, "login_user"),
         FindHostKeys(TextAt(packet, "host_keys").substr(0, kLongestKeyList)));
 }
 
 void BootWatch::Reset() {
   facts_.boot = BootState::kUnknown;
+  facts_.error.clear();
   signs_ = {};
   has_own_agent_ = false;
   verdict_.reset();
@@ -125,6 +152,7 @@ void BootWatch::ExpectStop(Time now) {
 
 void BootWatch::Tick(Time now, bool is_running) {
   const auto passed = now - std::exchange(last_tick_, now);
+  if (facts_.boot == BootState::kComplete) signs_.ForgetPanics();
   if (silent_for_ && is_running) *silent_for_ += passed;
   if (uses_console_ && silent_for_ >= kSilence) verdict_ = BootState::kSilent;
   if (facts_.boot == BootState::kStopping && now - stop_expected_ >= kStopPatience)

@@ -15,7 +15,8 @@ namespace sf::reconcile {
 /// drive takes precedence over the console. The user and the keys stay known across boots.
 ///
 /// This is the only place that judges a boot. A verdict of kSilent or kPanicked lasts until the
-/// guest's next sign of life, and a guest that has never used its console gets neither.
+/// guest's next sign of life, or after kMaxPanics until a boot completes. A guest that has never
+/// used its console gets neither.
 ///
 /// The class is pure. All input comes from guests and is not trusted.
 class BootWatch {
@@ -26,6 +27,9 @@ class BootWatch {
   static constexpr std::chrono::seconds kStopPatience{60};
   /// A guest that has printed its host keys, and nothing for this time, counts as booted.
   static constexpr std::chrono::seconds kQuietAfterKeys{30};
+
+  /// A guest that reboots after each panic is called panicked after so many.
+  static constexpr int kMaxPanics = 3;
 
   /// A machine that has run for this time without a sign is called silent.
   static constexpr std::chrono::seconds kSilence{30};

@@ -11,7 +11,8 @@ bool PassesTest(const Group& group, const Instance& member, std::optional<bool> 
   if (member.state != InstanceState::kCreated || member.power_state != PowerState::kOn)
     return false;
   if (ReadyPort(group.ready)) return port_open.value_or(member.member.ready);
-  return group.ready != "agent" || member.agent.ready();
+  if (group.ready == "agent") return member.agent.ready();
+  return !member.member.needs_agent || member.agent.has_answered();
 }
 
 GroupPlan PlanGroup(const Group& group, const std::vector<Instance>& members,

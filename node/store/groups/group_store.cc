@@ -111,6 +111,18 @@ Result<void> Inherit(Session& session, const InstanceId& old, Instance& made) {
   return {};
 }
 
+/// Whether an agent has answered in a member that `made` replaces. The extra member of a surge
+/// stands in for all. A member that has never booted passes the need on.
+Result<bool> NeedsAgent(Session& session, const Group& group, const Instance& made) {
+  if (!made.spec.has_agent) return false;
+  const bool is_extra = MemberNumber(group, made.spec.name) > group.keep;
+  const auto rows = TRY(session.Query(
+      "SELECT 1 FROM instances WHERE group_uuid = ? AND (? OR name = ?)"
+      " AND (member_needs_agent OR agent_start_time > 0 OR agent_boot_time > 0) LIMIT 1",
+      group.uuid, is_extra, made.spec.name));
+  return !rows.empty();
+}
+
 /// All that a plan depends on.
 auto PlannedFrom(const std::vector<Instance>& members) {
   std::map<InstanceId, std::tuple<InstanceState, PowerState, std::string, double>> facts;
@@ -326,6 +338,7 @@ Result<void> GroupStore::Succeed(Session& session, Instance& made, const Tenure&
       return Fail(Code::kNotReady, "{} is {}", made.spec.name, row.Text(1));
     }
   }
+  made.member.needs_agent = TRY(NeedsAgent(session, group, made));
   for (const Row& row : before) {
     const InstanceId old(row.Text(0));
     if (row.Text(1) != "deleted") TRY(EndLost(session, events_, old, row.Text(3)));

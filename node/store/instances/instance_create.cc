@@ -50,9 +50,10 @@ Result<void> InsertInstance(Session& session, const Instance& made, const Repeat
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
       " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
       " disks_from, login_user, host_keys, login_from_agent, power_wanted, stop_at,"
-      " releases_capacity, first_created_at, created_by, created_at, updated_at)"
+      " releases_capacity, first_created_at, created_by, member_needs_agent, created_at,"
+      " updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
+      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
       " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
@@ -60,7 +61,7 @@ Result<void> InsertInstance(Session& session, const Instance& made, const Repeat
       made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
       made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
       made.login.from_agent, made.power_wanted, made.stop_at, made.releases_capacity,
-      made.creation.at, made.creation.by));
+      made.creation.at, made.creation.by, made.member.needs_agent));
   if (repeatable.key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",

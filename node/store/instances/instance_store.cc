@@ -405,8 +405,9 @@ Result<void> InstanceStore::RecordAgent(const InstanceId& id, const AgentFacts& 
 Result<void> InstanceStore::RecordLogin(const InstanceId& id, const LoginFacts& facts) {
   TRY(database_.Execute(
       "UPDATE instances SET boot_state = ?, login_user = ?, host_keys = ?, login_from_agent = ?,"
-      " version = version + 1 WHERE uuid = ? AND state = 'created'",
-      ToString(facts.boot), facts.user, facts.host_keys, facts.from_agent, id));
+      " boot_error = ?, version = version + 1 WHERE uuid = ? AND state = 'created'",
+      ToString(facts.boot), facts.user, facts.host_keys, facts.from_agent, Storable(facts.error),
+      id));
   return {};
 }
 

@@ -111,8 +111,8 @@ class Job(FolderGuestTest):
     def test_variables_apply_only_to_the_command(self):
         self.assertEqual((0, "/opt/bin\n"), self.shell("sf run image -e PATH=/opt/bin /usr/bin/printenv PATH"))
         (self.here / "env").write_text('A="k1=v1\nk2=v2"\n')
-        self.assertRegex(self.shell("sf run image --env-file env printenv A")[1],
-                         r'\Asf: warning: line 1 of env: unterminated quote.*\n"k1=v1\n\Z')
+        self.assertEqual((125, "sf: line 1 of env: unterminated quote; use -e NAME for a multi-line value\n"),
+                         self.shell("sf run image --env-file env printenv A"))
 
     def test_one_file_arrives_under_its_name(self):
         self.assertEqual((0, "it ran\n750 ./-job\nit ran\nlink\n"), self.shell("""mkdir deep
@@ -198,8 +198,16 @@ class Job(FolderGuestTest):
         self.assertIn(b"a suspended job loses its machine", os.read(leader, 4096))
 
     def test_a_failed_boot_is_named_at_once(self):
-        self.server.instance = {**INSTANCE, "agent_state": "ready (degraded)",
-                                "login": {**INSTANCE["login"], "host_keys": []}}
+        self.server.instance = {**INSTANCE, "login": {**INSTANCE["login"], "host_keys": [], "error": "no keys"}}
         status, said = self.shell("sf run image --boot-timeout 5s true")
         self.assertEqual(125, status)
-        self.assertIn("sf: cloud-init failed in box", said)
+        self.assertIn("sf: cloud-init failed in box: no keys", said)
+
+    def test_a_job_does_not_run_if_its_user_data_has_failed(self):
+        self.server.instance = {**INSTANCE, "login": {**INSTANCE["login"], "error": "no such package"}}
+        self.assertEqual((0, "sf: warning: cloud-init failed in box: no such package\nran\n"),
+                         self.shell("sf run image echo ran"))
+        self.server.instance["user_data"] = "IyE="
+        status, said = self.shell("sf run image touch ../ran")
+        self.assertEqual((125, "sf: cloud-init failed in box: no such package", False),
+                         (status, said.splitlines()[-1], (self.there / "ran").exists()))

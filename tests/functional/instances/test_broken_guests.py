@@ -2,13 +2,15 @@
 """A guest that cannot boot, has panicked, or has lost its address does not look like one that works."""
 
 from support.case import guest
+from support.client import DEADLINE
 from support.cluster import BOOT, slow, wait_for
 from support.debian_case import BOOT_SECONDS
-from support.run_case import RunTest
-from support.sf_program import NOT_READY
+from support.run_case import FAILED, RunTest
+from support.sf_program import NOT_READY, REFUSED
 from support.ssh_agent import MAX_AUTH_TRIES, make_key, ssh_agent
 
 PANIC = "echo {seconds} >/proc/sys/kernel/panic; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &"
+PANIC_NOW = "echo {seconds} >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger"
 ZERO_BOOT_SECTOR = "dd if=/dev/zero of=/dev/vda bs=512 count=1 conv=fsync 2>&1"
 
 
@@ -47,6 +49,7 @@ class BrokenGuest(RunTest):
         self.execute(PANIC.format(seconds=0))
         self.wait_boot("panicked")
         self.assertRegex(self.shown("instance", "show", "box"), "Boot: +panicked: .*kernel panic")
+        self.assertRegex(self.shown("instance", "list"), "box +Panicked")
         self.assertIn("kernel panic", self.fails(255, "ssh", "box", "true", SHAKENFIST_ASYNC="pause"))
         self.assertIn("kernel panic", self.fails(NOT_READY, "instance", "execute", "box", "true",
                                                  SHAKENFIST_ASYNC="pause"))
@@ -97,6 +100,33 @@ class Tiny(BrokenGuest):
         self.assertEqual("box\n", self.sf("ssh", "box", "hostname", SHAKENFIST_ASYNC="pause"))
         self.assertEqual("box\n", self.execute("hostname"))
         self.wait_boot("complete")
+
+
+@slow
+class Waits(RunTest):
+    """Without the verdict, each of these waits would last ten minutes or more."""
+
+    def test_a_job_fails_after_a_panic_in_its_boot_or_its_command(self) -> None:
+        for words in ((*self.script(PANIC_NOW.format(seconds=0)), "true"), ("sh", "-c", PANIC_NOW.format(seconds=0))):
+            status, _, said = self.on_tiny(*words)
+            self.assertEqual((FAILED, True), (status, "had a kernel panic" in said), said)
+
+    def test_a_guest_that_panics_at_each_boot_fails_a_login_its_group_and_a_job(self) -> None:
+        self.script(PANIC_NOW.format(seconds=1))
+        self.addCleanup(self.sf, "group", "delete", "pool")
+        self.assertIn("pool-1 had a kernel panic", self.fails(
+            REFUSED, "group", "create", "pool", self.tiny, "--memory", "128", "--ready", "agent", "-n", "sf-jobs",
+            "-u", str(self.here / "script")))
+        job = self.start("--from", "pool", "true")
+        self.assertIn("had a kernel panic", self.fails(255, "ssh", "pool-1", "true"))
+        self.assertIn(b"had a kernel panic\n", job.communicate(timeout=DEADLINE)[1])
+        self.assertEqual(FAILED, job.returncode)
+
+    def test_a_command_of_the_agent_fails_if_the_guest_halts(self) -> None:
+        self.client.create("box", self.tiny, memory=128, side_channels=["sf-agent"])
+        self.addCleanup(self.client.delete, self.client.show("box")["uuid"])
+        self.assertIn("had a kernel panic", self.fails(NOT_READY, "instance", "execute", "box",
+                                                       PANIC_NOW.format(seconds=0)))
 
 
 @slow

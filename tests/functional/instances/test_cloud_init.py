@@ -189,6 +189,45 @@ class OwnUsers(DebianTest):
 
 
 @slow
+class FailedUserData(DebianTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.client.call("POST", "/networks", {"name": "shut", "netblock": "10.3.0.0/24", "provide_nat": False})
+
+    def machine(self, config):
+        (self.folder / "config").write_text(f"#cloud-config\n{config}\n")
+        return f"{self.debian} --memory 512 -n shut -u ../config"
+
+    def test_a_build_saves_no_image_if_a_package_is_missing(self):
+        said = self.shell(f"sf build half {self.machine('packages: [no-such-package]')} -- true", status=125)
+        self.assertRegex(said, "sf: cloud-init failed in .*Failed to install.*no-such-package")
+        self.shell("sf image show half", status=3)
+
+    def test_a_deprecation_is_no_failure(self):
+        self.assertIn('"DEPRECATED"', self.shell(
+            f"sf run {self.machine('ssh_pwauth: unchanged')} -- cat /run/cloud-init/status.json"))
+
+    def test_members_show_the_error_of_the_parser_and_an_image_that_does_not_boot_costs_one(self):
+        self.addCleanup(self.shell, "sf group delete web")
+        self.shell(f"sf group create web {self.machine('password: !Secret1')} --keep 2")
+        for name in ("web-1", "web-2"):
+            self.assertRegex(self.wait_login(name, boot="complete")["error"], "^Failed loading yaml blob.* line 2")
+        # The node reads this line if the guest has no agent.
+        self.assertIn(".py[WARNING]: Failed loading yaml blob", self.client.console("web-1"))
+        self.assertIn("could not determine a constructor", self.shell("sf instance show web-1"))
+        self.assertRegex(self.typed("instance", "list")[1], r"web-1 +Running \(cloud-init failed\)")
+        self.shell("sf instance execute web-1 cat /bin/true >got; sf cp web-1:/bin/true copied; cmp got copied")
+
+        second = self.client.show("web-2")["uuid"]
+        self.shell(f"sf --async continue group set web --image {self.empty}")
+        wait_for(lambda: "agent is not responding" in self.shell("sf group show web"), 60, "the replacement runs")
+        self.assertIn("0 of 2 ready", self.shell("sf --async pause group set web --keep 2", status=6))
+        self.assertEqual({("starting", False), ("outdated", True)}, {
+            (one["state"], one["uuid"] == second) for one in self.client.call("GET", "/groups/web")["members"]})
+
+
+@slow
 class Shortcuts(DebianTest):
     """Jobs and members skip some waits. test_virtual_hardware checks which instances are asked to."""
 

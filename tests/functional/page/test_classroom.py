@@ -295,7 +295,7 @@ class Views(PageTest):
         box = self.open_box()["uuid"]
         with open(self.node.folder(box) / "console.log", "a") as log:
             log.write("---[ end Kernel panic - not syncing: test ]---\n")
-        self.browser.wait_text("halted after a kernel panic")
+        self.browser.wait_text("had a kernel panic")
         self.client.call("POST", f"/instances/{box}/reboothard")
         self.browser.wait_text("--- This boot has printed nothing")
         self.browser.wait_text("Take a screenshot to see why")

@@ -125,6 +125,65 @@ TEST_CASE("BootWatch: a kernel that reboots after a panic has not halted") {
   CHECK(watch.facts().boot == kUnknown);
 }
 
+TEST_CASE("BootWatch: the third panic without a complete boot is a verdict, until one completes") {
+  BootWatch watch({}, kNow);
+  const auto panic = [&watch] {
+    watch.ReadConsole("[ 9.1] Kernel panic - not syncing: sysrq\r\nRebooting in 5 seconds..\r\n",
+                      kNow);
+    watch.Hear({{"command", "agent-start"}}, kNow);
+    watch.Tick(kNow);
+    return watch.facts().boot;
+  };
+  for (int round = 0; round < 2; ++round) {
+    CHECK(panic() == kUnknown);
+    CHECK(panic() == kUnknown);
+    CHECK(panic() == kPanicked);
+    watch.ReadConsole("GRUB\n", kNow);
+    CHECK(watch.facts().boot == kPanicked);
+    if (round == 0) watch.Hear(Done(), kNow);
+    if (round == 1) watch.ReadConsole("box login: \n", kNow);
+    watch.Tick(kNow);
+    CHECK(watch.facts().boot == kComplete);
+  }
+}
+
+TEST_CASE("BootWatch: cloud-init has failed if it has an error, or has ignored the user data") {
+  BootWatch watch({}, kNow);
+  const auto error_after = [&watch](const json& fields) {
+    json packet = Done();
+    packet.update(fields);
+    watch.Hear(packet, kNow);
+    return watch.facts().error;
+  };
+  const std::string harmless =
+      "cloud-config failed schema validation!\n"
+      "Failed at merging in cloud config part from part-001: empty cloud config";
+  CHECK(error_after({{"warnings", harmless}}).empty());
+  CHECK(error_after({{"warnings", harmless + "\nFailed loading yaml blob. Line 2\nmore"}}) ==
+        "Failed loading yaml blob. Line 2");
+  CHECK(error_after({{"errors", "one\n\x1b[2Jtwo"}}) == "one  [2Jtwo");
+  CHECK(error_after({{"errors", std::string(1 << 20, 'x')}}).size() == 1000);
+  CHECK(error_after({{"result", false}, {"message", "degraded"}}) == "see the console output");
+  watch.Reset();
+  CHECK(watch.facts().error.empty());
+}
+
+TEST_CASE("BootWatch: the console has the error of cloud-init, if the agent has none") {
+  BootWatch watch({}, kNow);
+  watch.ReadConsole(
+      "Cloud-init v. 25.1 running 'init' at noon\r\n"
+      "noon - schema.py[WARNING]: cloud-config failed schema validation!\r\n"
+      "noon - cc_scripts_user.py[WARNING]: Failed to run module scripts_user\r\n" +
+          KeyList('A'),
+      kNow);
+  CHECK(watch.facts() ==
+        LoginFacts{kComplete, "", Key('A'), false, "Failed to run module scripts_user"});
+  watch.Hear(Done(), kNow);
+  CHECK(watch.facts().error == "Failed to run module scripts_user");
+  watch.ReadConsole("reboot: Restarting system\nbox login: ", kNow);
+  CHECK(watch.facts().error.empty());
+}
+
 TEST_CASE("BootWatch: a boot is silent if an earlier one was not, and only running time counts") {
   BootWatch watch({}, kNow);
   watch.ReadConsole("box login: ", kNow);

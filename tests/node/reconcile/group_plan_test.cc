@@ -149,6 +149,10 @@ TEST_CASE("PassesTest: a member counts when it runs, and its agent or its port a
   member.state = InstanceState::kCreated;
   member.power_state = PowerState::kOn;
   CHECK(PassesTest(group, member));
+  member.member.needs_agent = true;
+  CHECK_FALSE(PassesTest(group, member));
+  member.agent.start_time = 1;
+  CHECK(PassesTest(group, member));
   group.ready = "agent";
   CHECK_FALSE(PassesTest(group, member));
   member.agent.state = "ready";
