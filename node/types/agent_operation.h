@@ -61,6 +61,7 @@ struct CommandResult {
   std::optional<std::int64_t> mode = {};
   bool timed_out = false;
   bool output_open = false;
+  bool output_altered = false;
   bool output_truncated = false;
   bool errors_truncated = false;
 };
@@ -77,6 +78,7 @@ void ListApiFields(CommandResult& view, auto field) {
   field("mode", view.mode, {});
   field("timed_out", view.timed_out, {});
   field("output_open", view.output_open, {});
+  field("output_altered", view.output_altered, {});
   field("stdout_truncated", view.output_truncated, {});
   field("stderr_truncated", view.errors_truncated, {});
 }

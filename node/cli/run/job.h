@@ -14,7 +14,7 @@
 
 namespace sf::cli {
 
-/// sf run and sf build end with this status if they have failed themselves.
+/// sf ends with this status, in place of that of a guest's command, if it has failed itself.
 inline constexpr int kJobFailed = 125;
 
 /// A command for a fresh machine, with its files and variables.

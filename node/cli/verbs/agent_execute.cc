@@ -7,11 +7,13 @@
 
 #include <cstdio>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "node/base/text.h"
 #include "node/cli/files/file_tree.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/run/job.h"
 #include "node/cli/verbs/agent_wait.h"
 #include "node/types/endpoints/agent.h"
 #include "node/types/endpoints/images.h"
@@ -48,17 +50,6 @@ Result<RunCommandRequest> ToRunRequest(const Arguments& given) {
   return request;
 }
 
-Result<CompletedOperation> RunKillable(ApiClient& client, const Arguments& given) {
-  const RunCommandRequest request = TRY(ToRunRequest(given));
-  return RunOperation(client, [&] {
-    return client.Call(endpoints::kRunInGuest, {Text(given, "instance")}, request);
-  });
-}
-
-Result<CompletedOperation> RunPlain(ApiClient& client, const Arguments& given) {
-  return ExecuteAndWait(client, Text(given, "instance"), CommandLineOf(given));
-}
-
 bool HasUnreadInput() {
   int waiting = 0;
   return ::isatty(STDIN_FILENO) == 0 && ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 &&
@@ -72,40 +63,64 @@ Result<std::string> WholeOutput(ApiClient& client, const std::string& text,
   return client.Call(endpoints::kDownloadBlob, {blob});
 }
 
-void WarnOfEarlyEnd(const CommandResult& result) {
-  if (result.timed_out && !result.return_code) {
-    return Warn("timed out, and the agent is not responding; the command may still be running");
-  }
+/// Returns why the output may not be all that the command wrote, or an empty text.
+std::string_view WhyIncomplete(const CommandResult& result) {
+  if (result.output_truncated || result.errors_truncated)
+    return "its output was truncated; write it to a file, or use sf ssh";
+  if (result.output_altered)
+    return "the guest's agent passes only text, and has replaced other bytes; use sf ssh";
   if (result.output_open)
-    Warn("a background process still has the output open; any further output is lost");
-  if (result.output_truncated) Warn("the command's standard output was truncated");
-  if (result.errors_truncated) Warn("the command's standard error was truncated");
-  if (result.timed_out) Warn("timed out; the command was killed");
+    return "a background process still has the output open; redirect it, as with >log 2>&1";
+  return "";
+}
+
+Outcome LostResult(const std::string& why) {
+  fmt::print(stderr, "sf: {}\n", Printable(why));
+  return {.text = {}, .status = kJobFailed};
+}
+
+/// Returns the exit status of sf, and explains it unless it is that of the command.
+int ReportStatus(const CommandResult& result) {
+  if (result.timed_out) {
+    Warn(result.return_code
+             ? "timed out; the command was killed"
+             : "timed out, and the agent is not responding; the command may still be running");
+    return kExitCommandTimedOut;
+  }
+  const auto status = static_cast<int>(result.return_code.value_or(0) & 0xff);
+  const std::string_view why = WhyIncomplete(result);
+  if (why.empty()) return status;
+  return LostResult(fmt::format("the command exited with status {}, but {}", status, why)).status;
+}
+
+Result<std::string> PrintErrorsAndFetchOutput(ApiClient& client, const CommandResult& result) {
+  const std::string errors = TRY(WholeOutput(client, result.errors, result.errors_blob));
+  std::fwrite(errors.data(), 1, errors.size(), stderr);
+  return WholeOutput(client, result.output, result.output_blob);
 }
 
 /// Copies both streams, and returns the exit status of the command.
 Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, Style style) {
+  const RunCommandRequest request = TRY(ToRunRequest(given));
   const bool is_plain = !Has(given, "stdin") && !Has(given, "timeout");
-  const CompletedOperation done =
-      TRY(is_plain ? RunPlain(client, given) : RunKillable(client, given));
-  if (HasUnreadInput()) {
+  bool is_accepted = false;
+  const auto done = RunOperation(client, [&] {
+    const client::Names instance = {Text(given, "instance")};
+    auto operation = is_plain ? client.Call(endpoints::kExecuteInGuest, instance, {CommandLineOf(given)})
+                              : client.Call(endpoints::kRunInGuest, instance, request);
+    is_accepted = operation.has_value();
+    return operation;
+  });
+  // The operation has failed, but the command may have run.
+  if (!done && is_accepted && done.error().code == Code::kConflict)
+    return LostResult(done.error().message);
+  if (!done) return tl::unexpected(done.error());
+  if (HasUnreadInput())
     Warn("standard input was not passed to the command; put --stdin before the command");
-  }
-  const CommandResult& result = done.result;
-  Outcome outcome;
-  if (style == Style::kJson) {
-    outcome.text = Render(Nothing(), style, done.answer);
-  } else {
-    const std::string errors = TRY(WholeOutput(client, result.errors, result.errors_blob));
-    std::fwrite(errors.data(), 1, errors.size(), stderr);
-    outcome.text = TRY(WholeOutput(client, result.output, result.output_blob));
-    if (is_plain && outcome.text.find("\uFFFD") != std::string::npos)
-      Warn("the agent replaced non-text bytes in the output; use sf ssh for binary data");
-    outcome.status = static_cast<int>(result.return_code.value_or(0) & 0xff);
-  }
-  WarnOfEarlyEnd(result);
-  if (result.timed_out) outcome.status = kExitCommandTimedOut;
-  return outcome;
+  auto text = style == Style::kJson ? Result<std::string>(Render(Nothing(), style, done->answer))
+                                    : PrintErrorsAndFetchOutput(client, done->result);
+  if (!text) return LostResult("cannot fetch the command's output: " + text.error().message);
+  return Outcome{.text = *std::move(text), .status = ReportStatus(done->result)};
 }
 
 }  // namespace

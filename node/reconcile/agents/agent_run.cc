@@ -40,6 +40,11 @@ bool IsRefusal(std::string_view command) {
          command == "json-decode-failure" || command == "agent-stop" || command == "agent-start";
 }
 
+/// An agent that sends text puts U+FFFD in the place of other bytes.
+bool HasReplacedBytes(const json& packet, const char* stream) {
+  return TextAt(packet, stream).find("\uFFFD") != std::string::npos;
+}
+
 /// The name of a command in its packet.
 std::string PacketName(const json& command) {
   const std::string name = TextAt(command, "command");
@@ -84,6 +89,9 @@ Result<json> AgentRun::Begin() {
   if (name == "execute") {
     packet["command-line"] = Command().at("commandline");
     packet["block-for-result"] = true;
+    // With this, our agent responds as to a `run`. Other agents respond with one packet of text.
+    packet["max-output"] = RunningCommand::kMaxStreamBytes;
+    executed_.emplace(TextAt(Command(), "commandline"), deadline_);
     return packet;
   }
   packet["path"] = Command().at("path");
@@ -124,7 +132,7 @@ void AgentRun::Hear(const Result<json>& packet) {
   if (!packet) return;
   const std::string name = TextAt(*packet, "command");
   if (IsRefusal(name)) return HearRefusal(*packet);
-  if (name != PacketName(Command()) + "-response") return;
+  if (name != PacketName(Command()) + "-response" && !(executed_ && name == "run-response")) return;
   if (TextAt(*packet, "unique") != Unique()) return;
   if (const auto heard = HearAnswer(*packet); !heard) Stop(heard.error().message);
 }
@@ -172,6 +180,10 @@ Result<void> AgentRun::HearAnswer(const json& packet) {
 }
 
 Result<void> AgentRun::HearExecuted(const json& packet) {
+  if (TextAt(packet, "command") == "run-response") {
+    if (auto result = TRY(executed_->Hear(packet))) Done(*std::move(result));
+    return {};
+  }
   const auto code = packet.find("return-code");
   if (code == packet.end() || !code->is_number_integer()) {
     return Fail(Code::kInternal, "{}", Message(packet));
@@ -182,6 +194,8 @@ Result<void> AgentRun::HearExecuted(const json& packet) {
                  {"stdout", TextAt(packet, "stdout")},
                  {"stderr", TextAt(packet, "stderr")}};
   if (Says(packet, "output-open", true)) result["output_open"] = true;
+  if (HasReplacedBytes(packet, "stdout") || HasReplacedBytes(packet, "stderr"))
+    result["output_altered"] = true;
   Done(std::move(result));
   return {};
 }
@@ -229,6 +243,7 @@ void AgentRun::Done(json result) {
   results_[std::to_string(at_)] = std::move(result);
   ++at_;
   asked_ = false;
+  executed_ = {};
   put_at_ = {};
   file_ = {};
 }

@@ -91,6 +91,7 @@ class AgentRun {
   std::uint64_t fetched_ = 0;  ///< bytes
   bool has_fetched_ = false;
   std::optional<int> fetched_mode_;
+  std::optional<RunningCommand> executed_;  ///< collects the output of an `execute`
   std::optional<RunningCommand> command_;
   std::string to_kill_;  ///< the id of that command, for as long as it may run
   nlohmann::json results_ = nlohmann::json::object();

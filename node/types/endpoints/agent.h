@@ -31,7 +31,9 @@ inline constexpr Endpoint<ExecuteRequest, AgentOperationView> kExecuteInGuest = 
      .method = kPost,
      .path = "/instances/{ref}/agent/execute",
      .summary = "Execute a shell command through the agent. The result has return-code, stdout and "
-                "stderr; output of more than 10 KiB is in stdout_blob or stderr_blob instead.",
+                "stderr; output that is over 10 KiB or not UTF-8 is in stdout_blob or stderr_blob "
+                "instead. stdout_truncated, stderr_truncated, output_open and output_altered mark "
+                "output that may differ from what the command wrote.",
      .errors = {507},
      .can_wait = true}};
 
@@ -60,8 +62,7 @@ inline constexpr Endpoint<RunCommandRequest, AgentOperationView> kRunInGuest = {
      .path = "/instances/{ref}/agent/run",
      .summary = "Run a shell command through the agent, with input and a timeout. The command is "
                 "killed at the timeout, or when the operation is deleted. The result is as for "
-                "execute, plus timed_out, stdout_truncated and stderr_truncated. Output that is "
-                "not UTF-8 is also stored as a blob.",
+                "execute, plus timed_out.",
      .errors = {409, 413, 507},
      .can_wait = true}};
 

@@ -2,16 +2,19 @@
 """Inline files, input and time limits, in the API and in sf. The real agent runs on a socket, without a guest."""
 
 import base64
+import json
 import os
 import pathlib
+import random
 import signal
 import subprocess
 import tempfile
 from unittest import TestCase, mock
 
 from support.client import DEADLINE
-from support.cluster import SF, Node, cluster, slow, wait_for
+from support.cluster import LONG, SF, Node, cluster, slow, wait_for
 from support.farm import OPTIONS, TENANT, Tenant
+from support.run_case import FAILED
 from support.sf_program import NOT_READY, REFUSED, USAGE, SfCommands
 
 LIMIT = 64 << 10
@@ -125,16 +128,67 @@ class Inline(SfCommands, TestCase):
         self.assertEqual((124, "begun\n", "sf: warning: timed out; the command was killed\n"),
                          (done.returncode, done.stdout, done.stderr))
 
-    def test_sf_keeps_the_exit_status_of_overlong_output(self) -> None:
-        done = self.run_sf("instance", "execute", "--timeout", "10m", self.box, "head -c 9000000 /dev/zero; exit 7")
-        self.assertEqual((7, 8 << 20, "sf: warning: the command's standard output was truncated\n"),
-                         (done.returncode, len(done.stdout), done.stderr))
+    def test_sf_passes_random_bytes_and_the_status_unchanged(self) -> None:
+        pieces = (b"\0", b"\xff", b"\r\n", b"text", "größe".encode(), "\ufffd".encode(), b"\xe2\x82", b'"\\',
+                  b"*SFv001*[00000002]{}")
+        for seed in range(200 if LONG else 10):
+            draw = random.Random(seed)
+            # The sizes lie around the limits of a row and of the agent's first piece.
+            sizes = (size + draw.randrange(2) for size in draw.choices((0, 1000, 10 << 10, LIMIT, 200_000), k=2))
+            streams = [draw.choice((draw.randbytes(size), b"".join(draw.choices(pieces, k=draw.randrange(9)))))
+                       for size in sizes]
+            for name, data in zip(("out", "err"), streams):
+                (self.files / name).write_bytes(data)
+            flags, status = draw.choice(((), (), ("--timeout", "10m"))), draw.randrange(256)
+            done = subprocess.run([SF, "instance", "execute", *flags, self.box,
+                                   f"cd {self.files}; cat out; cat err >&2; exit {status}"], env=self.environment(),
+                                  stdin=subprocess.DEVNULL, capture_output=True, timeout=DEADLINE, check=False)
+            self.assertEqual((status, *streams), (done.returncode, done.stdout, done.stderr), f"seed {seed}")
 
-    def test_sf_warns_of_output_that_it_cannot_wait_for(self) -> None:
+    def test_sf_exits_with_the_status_of_the_command_also_with_json(self) -> None:
+        done = self.run_sf("--json", "instance", "execute", self.box, "exit 7")
+        self.assertEqual((7, 7), (done.returncode, json.loads(done.stdout)["results"]["0"]["return-code"]))
+
+    def test_sf_exits_with_125_unless_it_has_all_output(self) -> None:
         for flags in ((), ("--timeout", "10m")):
+            done = self.run_sf("instance", "execute", *flags, self.box, "head -c 9000000 /dev/zero; exit 7")
+            self.assertEqual((FAILED, 8 << 20), (done.returncode, len(done.stdout)))
+            self.assertIn("exited with status 7, but its output was truncated", done.stderr)
             done = self.run_sf("instance", "execute", *flags, self.box, "sleep 900 & echo $!")
             os.kill(int(done.stdout), signal.SIGKILL)
-            self.assertEqual((0, True), (done.returncode, "still has the output open" in done.stderr))
+            self.assertEqual((FAILED, True), (done.returncode, "still has the output open" in done.stderr))
+
+    def test_an_agent_that_sends_only_text_works_until_it_loses_output(self) -> None:
+        agent = self.tenant.agents.module.Agent
+        obey = agent.obey
+
+        def obey_like_earlier_agents(itself: object, request: dict) -> None:
+            obey(itself, {name: value for name, value in request.items() if name != "max-output"})
+        self.enterContext(mock.patch.object(agent, "obey", obey_like_earlier_agents))
+        self.assertEqual("größe\n", self.sf("instance", "execute", self.box, "echo größe"))
+        for line, why in (("printf '\\377'", "replaced other bytes"), ("yes | head -c 9000000", "larger than 8 MiB")):
+            self.assertIn(why, self.fails(FAILED, "instance", "execute", self.box, line))
+
+    def test_a_replacement_is_ready_when_its_agent_answers_if_the_old_one_did(self) -> None:
+        def members() -> list[dict]:
+            return sorted(self.client.call("GET", "/groups/web")["members"], key=lambda member: member["name"])
+
+        def keep(name: str, count: int) -> None:
+            self.client.call("POST", "/groups", {"name": name, "keep": count, "instance": self.tenant.machine})
+            self.addCleanup(self.client.call, "DELETE", f"/groups/{name}")
+            wait_for(lambda: self.client.call("GET", f"/groups/{name}")["complete"], 30, f"{name} is complete")
+
+        keep("web", 2)
+        first, second = (member["uuid"] for member in members())
+        self.tenant.agents.start(self.node, first)
+        wait_for(lambda: self.client.show(first)["agent_state"] == "ready", 10, "the agent answers")
+        self.client.call("POST", "/groups/web/roll")
+        wait_for(lambda: "agent is not responding" in str(members()), 30, "the replacement runs", members)
+        keep("other", 1)  # So the keeper has seen it run.
+        replacement, untouched = members()
+        self.assertEqual(("starting", second), (replacement["state"], untouched["uuid"]))
+        self.tenant.agents.start(self.node, replacement["uuid"])
+        wait_for(lambda: self.client.call("GET", "/groups/web")["complete"], 30, "the second needs no agent", members)
 
     def test_symbols_change_the_mode_of_the_target_or_else_of_the_source(self) -> None:
         source, target = self.files / "source", self.files / "target"

@@ -68,7 +68,8 @@ TEST_CASE("AgentRun: a command line is executed, and its answer is the result") 
   CHECK(bed.Go() == std::vector<json>{{{"command", "execute"},
                                        {"unique", "op:0"},
                                        {"command-line", "ls /"},
-                                       {"block-for-result", true}}});
+                                       {"block-for-result", true},
+                                       {"max-output", 8 << 20}}});
   CHECK(bed.Go().empty());
   bed.Hear(Executed(3, "etc"));
   CHECK(bed.run->done());
@@ -81,6 +82,29 @@ TEST_CASE("AgentRun: a command line is executed, and its answer is the result") 
                                      {"stderr", "oh"}}}});
   bed.Hear(Executed(0, "again"));
   CHECK(bed.run->results()["0"]["stdout"] == "etc");
+}
+
+TEST_CASE("AgentRun: our agent's output has any bytes, and that of a text agent may be altered") {
+  RunBed bed(Execute());
+  bed.Go();
+  SECTION("in pieces") {
+    const json piece = {{"command", "run-response"}, {"unique", "op:0"}};
+    for (const json& fields : {json{{"stdout", "/w=="}}, json{{"stdout", "77+9"}},
+                               json{{"return-code", 3}}, json{{"done", true}}}) {
+      CHECK_FALSE(bed.run->done());
+      json packet = piece;
+      packet.update(fields);
+      bed.Hear(packet);
+    }
+    const json result = bed.run->results().at("0");
+    CHECK((result["stdout"] == "\xff\uFFFD"));
+    CHECK(result["return-code"] == 3);
+    CHECK_FALSE(result.contains("output_altered"));
+  }
+  SECTION("as text") {
+    bed.Hear(Executed(0, "gr\uFFFDn"));
+    CHECK(bed.run->results().at("0").value("output_altered", false));
+  }
 }
 
 TEST_CASE("AgentRun: answers to other requests are ignored") {
