@@ -30,7 +30,8 @@ export function bootOf(instance, fetched, notices) {
   const isStarting = instance.status === "starting";
   if (instance.status === "running" && boot === "stopping") return h("p", { class: "card", key: "stop" }, "The guest is shutting down.");
   if (Object.hasOwn(VERDICTS, boot)) return h("p", { class: VERDICTS[boot][0], key: "verdict", role: "status" }, VERDICTS[boot][1]);
-  if (instance.login?.error) return h("p", { class: "problem", key: "verdict", role: "status" }, `cloud-init failed: ${instance.login.error}`);
+  const error = instance.login?.error;
+  if (error) return h("p", { class: "problem", key: "verdict", role: "status" }, `cloud-init failed: ${error}`);
   if (!isBooting(instance)) return null;
   const isSlow = isSlowNode(instance.node, notices);
   const present = isStarting ? Number(fetched.length === 0) : 2;

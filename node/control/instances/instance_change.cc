@@ -167,7 +167,6 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     WarnOfSources(context, instance.uuid, request.warnings);
   } else if (change.verdict == ChangeVerdict::kReplace) {
     change.loses_disks = true;
-    TRY(CheckGuestSetup(instance.spec, wanted.spec));
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
     if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));
@@ -215,6 +214,7 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
     const Instance wanted = TRY(ParseInstanceRequest(
         TRY(InNamespace(request.body, instance.spec.name_space)), request.caller));
     if (wanted.spec.name != instance.spec.name) return WrongField("name", "cannot be changed");
+    TRY(CheckGuestSetup(instance.spec, wanted.spec));
     return WithDefaultNetwork(context, request.caller, wanted.spec,
                               [&](Context& within) -> Result<void> {
                                 change = TRY(ChangeTo(within, request, instance, wanted));
