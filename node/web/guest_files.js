@@ -88,7 +88,7 @@ async function putAsBlob(instance, file, target, name, progress) {
 export async function putFile(instance, directory, file, mayReplace, progress) {
   const name = `for-instance-${crypto.getRandomValues(new Uint32Array(2)).join("")}`;
   const part = joinPath(directory, `.${name}`);
-  const target = { path: part, mode: 0o600 };
+  const target = { path: part, mode: "0600" };
   const operation = file.size > MAX_INLINE_SIZE ? await putAsBlob(instance, file, target, name, progress)
     : await putInline(instance, file, target);
   progress.report(`Writing ${file.name} in the guest`);

@@ -45,9 +45,9 @@ std::string InSymbols(int mode) {
   return fmt::format("u={},g={},o={}", letters(6), letters(3), letters(0));
 }
 
-/// That of the file, unless --mode names another one. The API would read 755 as a decimal number.
-/// Symbols change the mode of an existing target, or else that of the file. A pipe has no mode to
-/// pass on, so it leaves that of the target.
+/// That of the file, unless --mode names another one. Symbols change the mode of an existing
+/// target, or else that of the file. A pipe has no mode to pass on, so it leaves that of the
+/// target.
 Result<json> ModeToUpload(ApiClient& client, const Arguments& given, const std::string& target) {
   constexpr int kUsualMode = 0644;
   std::error_code ignored;
@@ -57,7 +57,8 @@ Result<json> ModeToUpload(ApiClient& client, const Arguments& given, const std::
       is_file ? static_cast<int>(source.permissions() & std::filesystem::perms::all) : kUsualMode;
   const std::string text = is_file || Has(given, "mode") ? Text(given, "mode") : "u=u";
   const char* const end = text.data() + text.size();
-  if (int mode = own; std::from_chars(text.data(), end, mode, 8).ptr == end) return json(mode);
+  if (int mode = own; std::from_chars(text.data(), end, mode, 8).ptr == end)
+    return json(fmt::format("0{:o}", mode));
   const bool is_symbolic = text.find_first_of("+-=") != std::string::npos;
   if (is_symbolic && TRY(TestInGuest(client, given, "! -e", target)))
     return json(InSymbols(own) + "," + text);
