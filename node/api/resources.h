@@ -139,8 +139,6 @@ void AddRoutes(RouteTable& table);
 namespace ports {
 /// Returns the addresses at which the nodes answer public ports.
 std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6);
-/// Reads the port that a call to …/ports or …/public-ports asks for.
-Result<PortSpec> ReadPort(const Call& call, const PublishRequest& request, bool is_public);
 /// Returns the answer for a port. A port that is not public is reached at PUBLISH_ADDRESS or at
 /// the gateway of `network`.
 PortView Describe(Context& api, const PublishedPort& port, const Network& network);

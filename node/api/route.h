@@ -27,6 +27,7 @@ struct Call {
   std::vector<std::string> names;  ///< These are the decoded {…} segments of the path, in order.
   nlohmann::json body;             ///< It is always an object.
   store::Reading rows;             ///< Only reads have them; see ListRows().
+  bool only_looks = false;         ///< See Operation::OnlyLooks().
   mutable std::vector<std::string> warnings = {};  ///< They go into the Warning header.
 
   control::Request ToRequest() const { return {caller, body, warnings}; }

@@ -186,7 +186,8 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
     if (raw || route.endpoint.method == "GET") body = WithQuery(request.query, body);
     ResolveUnits(body);
     Call call{request, std::move(caller), *std::move(names), std::move(body), {}};
-    if (!raw) TRY(CheckFieldNames(route, call));
+    call.only_looks = route.endpoint.OnlyLooks();
+    TRY(CheckFieldNames(route, call));
     const bool uses_rows = route.endpoint.access != Access::kPublic && !raw;
     const bool reads = route.endpoint.method == "GET" || route.endpoint.form == Form::kRead;
     if (uses_rows && reads) call.rows = rows_.Read();

@@ -95,6 +95,7 @@ Result<int> Run(const CommandLine& line) {
   if (Has(line.arguments, "namespace") &&
       std::ranges::count(command.verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(line.arguments, "namespace"));
+  if (!command.verb.calls.front().OnlyLooks()) client.UseOwnNames();
   return Execute(client, command, line.style, &Print);
 }
 

@@ -96,6 +96,10 @@ std::string AsSegment(const std::string& text) {
   return PercentEncoded(text);
 }
 
+bool IsBareName(const std::string& ref) {
+  return !ref.empty() && !IsUuid(ref) && ref.find('/') == std::string::npos;
+}
+
 Result<void> CheckGuestRuns(ApiClient& client, const std::string& ref) {
   const auto instance = client.Call(endpoints::kGetInstance, {ref});
   if (!instance) return {};
@@ -127,11 +131,12 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
   // The path would be that of another endpoint, or of none.
   if (std::ranges::count(names, "") > 0) return Fail(Code::kInvalid, "a name must not be empty");
   const char* const scope = KeyOf(&Scope::name_space);
-  if (!acting_.empty()) {
-    if (endpoint.path == endpoints::kGetLabel.path && names.at(0).find('/') == std::string::npos)
-      names[0].insert(0, acting_ + "/");
-    if (endpoint.TakesNamespace() && !body.contains(scope)) body[scope] = acting_;
-  }
+  if (!acting_.empty() && endpoint.path == endpoints::kGetLabel.path &&
+      names.at(0).find('/') == std::string::npos)
+    names[0].insert(0, acting_ + "/");
+  if (const auto meant = ScopeOf(names.empty() ? "" : names.front());
+      meant && endpoint.TakesNamespace() && !body.contains(scope))
+    body[scope] = *meant;
   if (!body.contains(scope)) NameForeignOwner(endpoint, names);
 
   Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body)};
@@ -157,6 +162,12 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
     std::this_thread::sleep_for(kTooEarlyInterval);
     if (listener_.check) TRY(listener_.check());
   }
+}
+
+std::optional<std::string> ApiClient::ScopeOf(const std::string& ref) const {
+  if (!acting_.empty()) return acting_;
+  if (uses_own_names_ && name_space() == "system" && IsBareName(ref)) return name_space();
+  return std::nullopt;
 }
 
 Result<void> ApiClient::Connect() {
@@ -252,7 +263,7 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
 void ApiClient::NameForeignOwner(const endpoints::Operation& endpoint, const Names& names) {
   if (name_space() != "system" || !listener_.hint || names.empty()) return;
   const std::string& ref = names.front();
-  if (IsUuid(ref) || ref.find('/') != std::string::npos) return;
+  if (!IsBareName(ref)) return;
   const std::pair<const char*, const endpoints::Operation*> kinds[] = {
       {"instance", &endpoints::kGetInstance},
       {"group", &endpoints::kGetGroup},

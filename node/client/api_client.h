@@ -132,6 +132,11 @@ class ApiClient {
 
   /// From now on, names are those of this namespace, and lists have only its objects.
   void ActIn(const std::string& name_space) { acting_ = name_space; }
+  /// From now on, an administrator's bare name never finds the object of a tenant. A command that
+  /// changes something or enters a guest needs this, because it may go on with the UUID.
+  void UseOwnNames() { uses_own_names_ = true; }
+  /// Returns the namespace that a request for `ref` must name, if any.
+  std::optional<std::string> ScopeOf(const std::string& ref) const;
   /// The namespace in which it acts, or else its own.
   const std::string& name_space() const { return acting_.empty() ? settings_.name_space : acting_; }
   /// The URLs of all nodes that were up at the last login.
@@ -166,7 +171,7 @@ class ApiClient {
   Result<std::string> CallHere(const Outgoing& call, bool& arrived);
   /// Whether the present node has answered the login, but must not get `call`.
   bool IsTooOldFor(const Outgoing& call) const;
-  /// An administrator's bare name also finds the objects of others. A hint says so.
+  /// In a read, an administrator's bare name also finds the objects of others. A hint says so.
   void NameForeignOwner(const endpoints::Operation& endpoint, const Names& names);
   void PassOnWarnings(std::string_view header);
   Result<void> LogIn();
@@ -176,6 +181,7 @@ class ApiClient {
   Settings settings_;  ///< its `url` is that of the present node
   Listener listener_;
   std::string acting_;
+  bool uses_own_names_ = false;
   std::optional<std::chrono::steady_clock::time_point> shared_wait_;
   HttpClient http_;
   std::set<std::string> warned_;

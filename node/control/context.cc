@@ -10,11 +10,12 @@
 
 namespace sf::control {
 
-void Request::Ignores(std::initializer_list<const char*> fields, std::string_view when) const {
+Result<void> Request::CheckLacks(std::initializer_list<const char*> fields,
+                                 std::string_view why) const {
   for (const char* const field : fields) {
-    if (IsGiven(body, field) && body[field] != false)
-      warnings.push_back(fmt::format("{} has no effect {}", field, when));
+    if (IsGiven(body, field) && body[field] != false) return WrongField(field, "{}", why);
   }
+  return {};
 }
 
 Result<NamespaceId> ManagedNamespace(const Caller& caller,

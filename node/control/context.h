@@ -50,10 +50,10 @@ struct Context {
 struct Request {
   const Caller& caller;
   const nlohmann::json& body;
-  std::vector<std::string>& warnings;  ///< They name parts of the request that have no effect.
+  std::vector<std::string>& warnings;  ///< They go to the caller, with the response.
 
-  /// Warns of those of `fields` that are set: "key has no effect without key_name".
-  void Ignores(std::initializer_list<const char*> fields, std::string_view when) const;
+  /// Returns kInvalid if one of `fields` is set. The message is the field, followed by `why`.
+  Result<void> CheckLacks(std::initializer_list<const char*> fields, std::string_view why) const;
 };
 
 /// Returns the namespace `named`, or else the caller's own. Returns kNotFound unless the caller

@@ -159,6 +159,7 @@ bool DeletesMachine(const DryRunStep& step) {
 }
 
 bool MayWorkLater(const DryRunStep& step, const Error& error) {
+  if (error.reason == Reason::kNameInUse) return step.kind == ObjectKind::kInstance;
   return step.kind != ObjectKind::kNetwork &&
          (error.code == Code::kNoCapacity || error.reason == Reason::kAddressInUse);
 }

@@ -6,6 +6,7 @@
 #include "node/control/instances/affinity.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
+#include "node/types/tags.h"
 
 namespace sf::control {
 namespace {
@@ -72,7 +73,10 @@ Result<void> CheckAllMetadata(const json& metadata, decltype(&CheckMetadata) che
 
 Result<void> SetMetadata(Context& context, const Annotated& object, const std::string& key,
                          const std::optional<nlohmann::json>& value) {
-  if (value) TRY(object.check(key, *value));
+  if (value)
+    TRY(object.is_instance ? CheckInstanceMetadata(key, *value) : CheckMetadata(key, *value));
+  if (value && object.is_instance && key == kTagsKey)
+    TRY(CheckNewTags(TagsOf(object.metadata), ReadTags(*value), "value"));
   if (object.holder.empty())
     return store::UpdateMetadata(context.store, object.table, object.key, key, value);
   return store::UpdateBlobMetadata(context.store, object.key, object.holder, object.metadata, key,

@@ -23,8 +23,8 @@ struct Annotated {
   store::MetadataTable table;
   std::string key;  ///< This is the object's key in its table.
   nlohmann::json metadata;
-  decltype(&CheckMetadata) check = CheckMetadata;
-  NamespaceId holder = {};  ///< For a blob, this namespace owns the metadata.
+  bool is_instance = false;  ///< Only its `tags` and `affinity` have a meaning.
+  NamespaceId holder = {};   ///< For a blob, this namespace owns the metadata.
 };
 
 /// Sets an entry of the metadata, or removes it if `value` is unset.

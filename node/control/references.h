@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,6 +13,12 @@
 #include "node/base/uuid.h"
 
 namespace sf::control {
+
+/// If any of `found` fits, removes the others.
+template <class Record, class Fits>
+void Prefer(std::vector<Record>& found, const Fits& fits) {
+  if (std::ranges::any_of(found, fits)) std::erase_if(found, std::not_fn(fits));
+}
 
 /// Returns the only one of `found`, which are all records for `ref`. Returns kNotFound if there is
 /// none, and kInvalid if the name is not unique.

@@ -37,6 +37,7 @@ sf_library(sf_store
   instances/agent_operation_store.cc
   instances/device_claims.cc
   instances/instance_create.cc
+  instances/instance_names.cc
   instances/instance_states.cc
   instances/instance_store.cc
   instances/ssh_keys.cc

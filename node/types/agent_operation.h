@@ -125,10 +125,6 @@ void ListApiFields(AgentOperationQuery& request, auto field) {
   field("all", request.all, {.about = "Include operations that ended within the last day"});
 }
 
-inline constexpr FieldRules kFileModeRules = {
-    .about = "A number, like 420 or 33188 for rw-r--r--, or a chmod string, like 0644 or u+x,go=r",
-    .required = true};
-
 struct PutFileRequest {
   static constexpr std::string_view kExample =
       R"({"blob_uuid": "55aa2c5e-6d0e-4b06-8f07-0b3b1f0f7a01", "path": "/tmp/report",
@@ -142,7 +138,9 @@ struct PutFileRequest {
 void ListApiFields(PutFileRequest& request, auto field) {
   field("blob_uuid", request.blob_uuid, {.required = true});
   field("path", request.path, {.about = "The path in the guest", .required = true});
-  field("mode", request.mode, kFileModeRules,
+  field("mode", request.mode,
+        {.about = "A chmod string, like 0644 or u+x,go=r, or a number, like 33188 for rw-r--r--",
+         .required = true},
         DescribedAs<std::variant<std::int64_t, std::string>>());
 }
 
@@ -159,8 +157,8 @@ void ListApiFields(WriteFileRequest& request, auto field) {
   field("path", request.path, {.about = "The path in the guest", .required = true});
   field("content", request.content,
         {.about = "Up to 64 KiB, in base64", .required = true, .keeps_empty_text = true});
-  field("mode", request.mode, kFileModeRules,
-        DescribedAs<std::variant<std::int64_t, std::string>>());
+  field("mode", request.mode, {.about = "A chmod string, like 0644 or u+x,go=r", .required = true},
+        DescribedAs<std::string>());
 }
 
 struct GetFileRequest {

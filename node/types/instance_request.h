@@ -43,6 +43,7 @@ struct NewInstanceRequest : InstanceCreate {
 
   bool dry_run = false;
   bool password = false;
+  bool unique_name = false;
 };
 
 void ListApiFields(NewInstanceRequest& request, auto field) {
@@ -52,6 +53,8 @@ void ListApiFields(NewInstanceRequest& request, auto field) {
   field("password", request.password,
         {.about = "Generate a password, which cloud-init sets for the image's default user. It is "
                   "shown only in the response to this request"});
+  field("unique_name", request.unique_name,
+        {.about = "Return 409 if another instance has the name. A request with image always does"});
 }
 
 struct InstanceUpdate : Update<InstanceCreate> {

@@ -66,6 +66,15 @@ Result<void> CheckInstanceName(const std::string& text, const std::string& name)
   return {};
 }
 
+bool LooksLikeFormula(std::string_view text) { return Trimmed(text).find_first_of("=+-@") == 0; }
+
+Result<void> CheckIsNoFormula(std::string_view text, std::string_view what) {
+  if (!LooksLikeFormula(text)) return {};
+  return Fail(Code::kInvalid,
+              "{} '{:.60}' must not begin with =, +, - or @, which spreadsheets read as a formula",
+              what, text);
+}
+
 tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed) {
   if (allowed.size() == 2) return WrongField(name, "must be {} or {}", allowed[0], allowed[1]);
   return WrongField(name, "must be {} or {}", fmt::join(allowed.first(allowed.size() - 1), ", "),

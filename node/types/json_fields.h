@@ -30,6 +30,11 @@ Result<bool> ReadFlag(const nlohmann::json& value, const std::string& name);
 /// Returns kInvalid unless `text`, the value of the field `name`, can be the name of an instance.
 Result<void> CheckInstanceName(const std::string& text, const std::string& name);
 
+/// Returns whether a spreadsheet would take `text` for a formula.
+bool LooksLikeFormula(std::string_view text);
+/// Returns kInvalid if a new name looks like that. The message calls it `what`.
+Result<void> CheckIsNoFormula(std::string_view text, std::string_view what);
+
 /// Returns kInvalid, because the field `name` has none of the `allowed` values.
 tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed);
 

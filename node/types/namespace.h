@@ -197,6 +197,16 @@ void ListApiFields(NamedKeyRequest& request, auto field) {
   field("key_name", request.key_name, {.required = true});
 }
 
+struct KeyCreate : NamedKeyRequest {
+  bool replace = true;
+};
+
+void ListApiFields(KeyCreate& request, auto field) {
+  ListApiFields(static_cast<NamedKeyRequest&>(request), field);
+  field("replace", request.replace,
+        {.about = "Whether to replace an existing key of this name. If not, that returns 409"});
+}
+
 inline constexpr FieldRules kParentField = {
     .about = "The parent of a new namespace. Default: your own, except for system",
     .is_name = true};
@@ -311,6 +321,7 @@ struct InvitationRequest : KeyRights {
   static constexpr std::string_view kExample = R"({"expires_in": 2592000})";
 
   std::optional<std::string> key_name = {};
+  bool replace = false;
   std::optional<LimitsRequest> limits = {};
   std::optional<std::string> parent = {};
 };
@@ -318,8 +329,11 @@ struct InvitationRequest : KeyRights {
 void ListApiFields(InvitationRequest& request, auto field) {
   ListApiFields(static_cast<KeyRights&>(request), field);
   field("key_name", request.key_name,
-        {.about = "Default: invited- and some digits. An existing key with this name is replaced, "
-                  "and keeps its permissions unless they are specified"});
+        {.about = "Default: invited- and some digits. Another namespace that already has a key "
+                  "returns 409 without this field"});
+  field("replace", request.replace,
+        {.about = "Replace an existing key of this name, instead of returning 409. It keeps its "
+                  "permissions unless they are specified"});
   field("limits", request.limits,
         {.about =
              "The quota of a new namespace. With this field, an existing namespace returns 409"});

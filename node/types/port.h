@@ -12,22 +12,6 @@
 
 namespace sf {
 
-struct PublishRequest {
-  static constexpr std::string_view kExample = R"({"port": 80, "to": 8080})";
-
-  int port = 0;
-  std::optional<int> to = {};
-  std::optional<Protocol> protocol = {};
-};
-
-void ListApiFields(PublishRequest& request, auto field) {
-  field("port", request.port,
-        {.about = "Outside", .required = true, .least = 1, .most = kLastPort});
-  field("to", request.to,
-        {.about = "The port on the instances (default: the same)", .least = 1, .most = kLastPort});
-  field("protocol", request.protocol, {.about = "Default: both", .omitted_if_unset = true});
-}
-
 struct UnpublishRequest {
   static constexpr std::string_view kExample = R"({"protocol": "udp"})";
 
@@ -36,18 +20,6 @@ struct UnpublishRequest {
 
 void ListApiFields(UnpublishRequest& request, auto field) {
   field("protocol", request.protocol, {.about = "The one to close", .omitted_if_unset = true});
-}
-
-struct InstancePublishRequest : PublishRequest {
-  static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
-
-  std::optional<std::string> network = {};
-};
-
-void ListApiFields(InstancePublishRequest& request, auto field) {
-  ListApiFields(static_cast<PublishRequest&>(request), field);
-  field("network", request.network,
-        {.about = "The network of the interface; default: the first one with NAT"});
 }
 
 struct PortView {

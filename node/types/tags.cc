@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "node/base/text.h"
+#include "node/types/error.h"
+#include "node/types/json_fields.h"
 
 namespace sf {
 namespace {
@@ -45,6 +47,15 @@ Result<void> CheckNewTag(const std::string& tag) {
   }
   if (tag.find(',') != std::string::npos)
     return Fail(Code::kInvalid, "tag '{}' contains a comma; specify each tag separately", tag);
+  return CheckIsNoFormula(tag, "tag");
+}
+
+Result<void> CheckNewTags(const Tags& present, const Tags& wanted, const std::string& field) {
+  for (const std::string& tag : wanted) {
+    if (std::ranges::count(present, tag) > 0) continue;
+    if (const auto checked = CheckNewTag(tag); !checked)
+      return InField(field, tl::unexpected(checked.error()));
+  }
   return {};
 }
 

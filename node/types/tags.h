@@ -24,6 +24,8 @@ bool HasTag(const nlohmann::json& metadata, std::string_view tag);
 /// Returns kInvalid unless a list can show `tag`, and a person can type it. The metadata itself
 /// accepts any text.
 Result<void> CheckNewTag(const std::string& tag);
+/// Checks those of the `wanted` tags that are not `present` already. kInvalid blames `field`.
+Result<void> CheckNewTags(const Tags& present, const Tags& wanted, const std::string& field);
 
 struct TagChange {
   static constexpr std::string_view kExample = R"({"add": ["lesson4"], "remove": ["lesson3"]})";

@@ -124,8 +124,9 @@ def test_the_next_commands_work(user):
 
 
 def test_another_namespace_can_run_a_job(user):
-    user.shell("sf namespace create visitors; sf namespace add-key visitors first secret")
-    assert re.search(r"(?m)^Linux run-", user.shell(f"SHAKENFIST_NAMESPACE=visitors SHAKENFIST_KEY=secret {user.run}"))
+    user.shell("sf namespace create visitors; sf namespace add-key visitors first a-long-secret")
+    login = "SHAKENFIST_NAMESPACE=visitors SHAKENFIST_KEY=a-long-secret"
+    assert re.search(r"(?m)^Linux run-", user.shell(f"{login} {user.run}"))
 
 
 def test_nothing_has_been_sent_outside(user):

@@ -206,7 +206,6 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
                                        const Instance& instance) {
   const std::string& to = request.to;
   Ticket ticket;
-  if (to != "console") call.ToRequest().Ignores({"take"}, "except for the console");
   ticket.takes_over = request.take;
   TRY(control::CheckIsCreated(instance));
   if (instance.power_state == PowerState::kOff) {

@@ -12,7 +12,8 @@ inline constexpr std::string_view kIntroduction =
     "A minimal cloud. Log in with `POST /auth` and send the token as `Authorization: Bearer …`. "
     "Clients that cannot do this can send the namespace and its key with each request, as HTTP "
     "Basic authentication. Any node accepts any request. Bodies are JSON objects, even for DELETE. "
-    "Unknown fields are ignored. A successful request returns 200, with `null` if there is nothing "
+    "A change with an unknown field returns 400. A successful request returns 200, with `null` if "
+    "there is nothing "
     "to return. Requests that change something return immediately, unless they have the `wait` "
     "parameter. Objects in other namespaces return 404. While the database is unavailable, reads "
     "are served from a cache and have the header `Warning: 110`.";

@@ -2,6 +2,8 @@
 #include "node/api/openapi/unknown_fields.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 
 #include "node/api/query_options.h"
 #include "node/base/text.h"
@@ -13,79 +15,76 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kMostWarnings = 10;
-constexpr std::size_t kLongestName = 40;
+constexpr std::size_t kMaxNameLength = 40;
 
-/// Turns "Dry-Run" into "dryrun".
-std::string LettersOf(std::string_view name) {
-  std::string letters = Lowered(name);
-  std::erase_if(letters, [](char c) { return c == '-' || c == '_' || c == ' '; });
-  return letters;
+/// A field that callers expect from another request or another API, and what to use instead.
+struct MisplacedField {
+  std::string_view name;
+  std::string_view advice;
+};
+
+constexpr auto kMisplacedFields = std::to_array<MisplacedField>({
+    {"disk_spec", "it is a response field; in a request, use disk"},
+    {"dry_run", "this endpoint has no dry run; see POST /dry-run"},
+    {"interfaces", "it is a response field; in a request, use network"},
+    {"scopes", "use read_only to restrict a key"},
+    {"snapshot", "to restore a snapshot, use …/restore"},
+    {"soft", "to shut the guest down, use …/poweroffsoft"},
+    {"tags", "use metadata.tags"},
+    {"undo", "to undo a rebuild, use …/undo"},
+});
+
+std::string Join(const std::string& where, const std::string& name) {
+  return fmt::format("{}{}{:.{}}", where, where.empty() ? "" : ".", name, kMaxNameLength);
 }
 
-void Respell(const char* field, json& body) {
-  std::vector<std::string> others;
-  for (const auto& [name, value] : body.items()) {
-    if (name != field && LettersOf(name) == LettersOf(field)) others.push_back(name);
+Result<void> CheckUnknownField(const Shape& known, const std::string& where,
+                               const std::string& name, const json& value, bool takes_namespace) {
+  if (value.is_null()) return {};
+  const std::string field = Join(where, name);
+  const auto misplaced = std::ranges::find(kMisplacedFields, name, &MisplacedField::name);
+  if (misplaced != kMisplacedFields.end()) {
+    if (value == false) return {};  // The request does just that.
+    return WrongField(field, "is not a known field; {}", misplaced->advice);
   }
-  for (const std::string& name : others) {
-    if (body[field].is_null() || body[field] == false) body[field] = body[name];
-    body.erase(name);
-  }
+  std::vector<std::string> names;
+  if (takes_namespace) names.emplace_back("namespace");
+  for (const FieldShape& each : known.fields) names.push_back(each.key);
+  std::ranges::sort(names);
+  const std::string near = NearestWord(names, Lowered(name.substr(0, kMaxNameLength)));
+  return WrongField(field, "is not a known field{}",
+                    near.empty() ? "" : "; did you mean " + near + "?");
 }
 
 // The limit on the depth of a body also limits this recursion.
-void WarnOfUnknown(const Shape& known, const json& given, const std::string& where,
-                   const Call& call, bool takes_namespace = false) {
-  if (known.kind == Shape::Kind::kOneOf) WarnOfUnknown(*known.parts.front(), given, where, call);
+Result<void> CheckPart(const Shape& known, const json& given, const std::string& where,
+                       bool takes_namespace = false) {
+  if (known.kind == Shape::Kind::kOneOf) return CheckPart(*known.parts.front(), given, where);
   if (known.kind == Shape::Kind::kList && given.is_array()) {
-    for (const json& entry : given) WarnOfUnknown(*known.parts.front(), entry, where, call);
+    for (std::size_t i = 0; i < given.size(); ++i)
+      TRY(CheckPart(*known.parts.front(), given[i], fmt::format("{}[{}]", where, i)));
   }
-  if (known.kind != Shape::Kind::kObject || !given.is_object()) return;
+  if (known.kind != Shape::Kind::kObject || !given.is_object()) return {};
   for (const auto& [name, value] : given.items()) {
-    if (takes_namespace && name == "namespace") continue;
     if (const FieldShape* const field = known.Find(name)) {
-      WarnOfUnknown(*field->shape, value, where + name + ".", call);
-    } else if (!value.is_null() && call.warnings.size() < kMostWarnings) {
-      std::vector<std::string> names;
-      if (takes_namespace) names.emplace_back("namespace");
-      for (const FieldShape& each : known.fields) names.push_back(each.key);
-      std::ranges::sort(names);
-      const std::string typed = name.substr(0, kLongestName);
-      const std::string near = NearestWord(names, Lowered(typed));
-      call.warnings.push_back(fmt::format("unknown field {}{} is ignored{}", where, typed,
-                                          near.empty() ? "" : "; did you mean " + near + "?"));
+      TRY(CheckPart(*field->shape, value, Join(where, name)));
+    } else if (!takes_namespace || name != "namespace") {
+      TRY(CheckUnknownField(known, where, name, value, takes_namespace));
     }
-  }
-}
-
-/// Refuses a `dry_run` that the handler would ignore, because it would then make the real change.
-Result<void> CheckDryRun(const Shape& known, const Call& call) {
-  const auto is_dry_run = [](const std::string& name) { return LettersOf(name) == "dryrun"; };
-  for (const auto& [name, value] : call.request.query) {
-    if (is_dry_run(name) && value != "false")
-      return WrongField("dry_run", "must be in the request body, not in the query string");
-  }
-  if (known.Find("dry_run") != nullptr) return {};
-  for (const auto& [name, value] : call.body.items()) {
-    if (is_dry_run(name) && !value.is_null() && value != false)
-      return WrongField("dry_run", "is not supported by this endpoint{}",
-                        call.request.path == "/dry-run"
-                            ? ", which changes nothing anyway"
-                            : "; POST /dry-run supports more operations");
   }
   return {};
 }
 
-/// Refuses a misspelt end of a key, because the key would then last for ever.
-Result<void> CheckExpiry(const Shape& known, const json& body) {
-  if (known.Find("expires_in") == nullptr) return {};
-  for (const auto& [name, value] : body.items()) {
-    if (known.Find(name) != nullptr || value.is_null() || !LettersOf(name).starts_with("expir"))
-      continue;
-    return WrongField(
-        name.substr(0, kLongestName),
-        "is not a known field; use expires_in (seconds from now) or expiry (seconds since 1970)");
+Result<void> CheckQueryOfChange(const Route& route, const http::Request& request) {
+  const bool takes_namespace = route.endpoint.TakesNamespace();
+  for (const auto& [name, value] : request.query) {
+    if (IsQueryOption(route, name)) continue;
+    if (name == "wait")
+      return WrongField(name, "is not supported: this request cannot wait; poll with GET");
+    TRY(CheckPart(*route.request, {{name, value}}, "", takes_namespace));
+    // The body of an upload is data, so its fields are in the query.
+    if (route.endpoint.form != Form::kBytes)
+      return WrongField(name, "must be in the request body, not in the query string");
   }
   return {};
 }
@@ -93,29 +92,21 @@ Result<void> CheckExpiry(const Shape& known, const json& body) {
 }  // namespace
 
 Result<void> CheckFieldNames(const Route& route, Call& call) {
-  const Shape& known = *route.request;
-  if (call.request.method != "GET") TRY(CheckDryRun(known, call));
-  TRY(CheckExpiry(known, call.body));
-  for (const char* const field : {"read_only", "dry_run"}) {
-    if (known.Find(field) != nullptr) Respell(field, call.body);
+  const bool takes_namespace = route.endpoint.TakesNamespace();
+  if (route.endpoint.method != endpoints::kGet) {
+    TRY(CheckQueryOfChange(route, call.request));
+    return CheckPart(*route.request, call.body, "", takes_namespace);
   }
-  bool has_query_fields = false;
   for (const auto& [name, value] : call.request.query) {
-    if (name == "wait" && !route.endpoint.can_wait && call.request.method != "GET" &&
-        known.Find("wait") == nullptr) {
-      call.warnings.emplace_back("wait has no effect: this request cannot wait; poll with GET");
-    } else if (!IsQueryOption(route, name)) {
-      has_query_fields = true;
-    } else if (call.request.method == "GET") {
-      call.body.erase(name);
-    }
+    if (IsQueryOption(route, name)) call.body.erase(name);
   }
-  WarnOfUnknown(known, call.body, "", call, route.endpoint.TakesNamespace());
-  if (call.request.method != "GET" && has_query_fields) {
-    call.warnings.emplace_back(
-        "the query string has no effect: send its fields in the request body");
-  }
+  if (const auto checked = CheckPart(*route.request, call.body, "", takes_namespace); !checked)
+    call.warnings.push_back(checked.error().message);
   return {};
+}
+
+Result<void> CheckFieldNames(const Shape& known, const json& given, const std::string& where) {
+  return CheckPart(known, given, where);
 }
 
 std::string ToWarningHeader(const std::vector<std::string>& warnings) {

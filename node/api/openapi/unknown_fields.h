@@ -9,10 +9,13 @@
 
 namespace sf::api {
 
-/// Renames other spellings of read_only and dry_run, because ignoring those would do harm. Adds a
-/// warning for all other fields of the call that its endpoint does not declare. Returns kInvalid
-/// if a change asks for a dry run, or for the end of a key, that it would not get.
+/// Returns kInvalid if a change has a field that its endpoint does not declare, at any depth or in
+/// its query. A read only gets a warning. A field that is null counts as absent.
 Result<void> CheckFieldNames(const Route& route, Call& call);
+
+/// Does the same for a request inside another one, whose errors call it `where`.
+Result<void> CheckFieldNames(const Shape& known, const nlohmann::json& given,
+                             const std::string& where);
 
 /// Returns the value of a Warning header (RFC 7234, section 5.5).
 std::string ToWarningHeader(const std::vector<std::string>& warnings);

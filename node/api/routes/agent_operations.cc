@@ -40,7 +40,7 @@ Result<AgentOperationView> Execute(Context& api, const Call& call, const Execute
 
 Result<AgentOperationView> Write(Context& api, const Call& call, const WriteFileRequest& request) {
   const Instance instance = TRY(ResolveFromCache(api, call));
-  return View(TRY(control::WriteGuestFile(api.control, call.ToRequest(), instance, request)));
+  return View(TRY(control::WriteGuestFile(api.control, instance, request)));
 }
 
 Result<AgentOperationView> Read(Context& api, const Call& call, const GetFileRequest& request) {

@@ -72,11 +72,12 @@ Result<Artifact> Resolve(Context& api, const Call& call, bool to_change, bool wi
       TRY(ReadRequest<Scope>(call.body)).name_space.value_or(call.caller.name_space.value));
   for (const std::string& source : SourcesCalled(ref, own)) {
     found = TRY(find({.source_url = source}));
-    // A child chooses the sources of its artifacts, so it could pass one off as its parent's.
+    // A change needs the owner's name. Besides, a child chooses the sources of its artifacts, so it
+    // could pass one off as its parent's.
     std::erase_if(found, [&](const Artifact& one) {
       const bool is_named = one.name_space == own || NamesOwner(source, one.name_space);
-      return !is_named &&
-             (call.caller.children.contains(one.name_space) || call.caller.children.contains(own));
+      return !is_named && (to_change || call.caller.children.contains(one.name_space) ||
+                           call.caller.children.contains(own));
     });
     if (!found.empty()) break;
   }

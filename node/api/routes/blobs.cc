@@ -300,7 +300,7 @@ Answer Data(Context& api, const Call& call, const ByteRangeQuery& query) {
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
   const auto found = TRY(Resolve(api, call, /*to_change=*/call.request.method != "GET"));
   return Annotated{store::kBlobMetadata, found.blob.uuid.value, found.metadata,
-                   control::CheckMetadata, found.holder};
+                   /*is_instance=*/false, found.holder};
 }
 
 }  // namespace

@@ -30,10 +30,8 @@ Result<std::vector<EventView>> AnswerEvents(const store::EventStore& events, con
                                             const Owners& owners = {std::nullopt}) {
   filter.limit = query.limit;
   filter.type = query.event_type;
-  if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0) {
-    call.warnings.push_back(fmt::format("unknown event type '{:.40}'; valid types: {}",
-                                        *filter.type, fmt::join(kEventTypes, ", ")));
-  }
+  if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0)
+    return NoneOf("event_type", kEventTypes);
   std::vector<Event> found;
   for (const std::optional<NamespaceId>& owner : owners) {
     filter.name_space = owner;

@@ -39,7 +39,8 @@ GroupMemberState StateOf(const Instance& member, const std::string& mark) {
 }
 
 Result<Group> Resolve(Context& api, const Call& call) {
-  return FindOwn<store::GroupFilter>(call, api.store.groups, "group");
+  return OnlyOne(TRY(FindAllOwn<store::GroupFilter>(call, api.store.groups, "group")), "group",
+                 call.names.at(0));
 }
 
 Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
@@ -124,26 +125,18 @@ Result<InstanceView> Take(Context& api, const Call& call, const TakeRequest& req
   return View(TRY(control::TakeMember(api.control, TRY(Resolve(api, call)), request)));
 }
 
-Result<PortView> PublishAndDescribe(Context& api, const Call& call, const Group& group,
-                                    const PortSpec& port) {
-  Group wanted = group;
+template <bool kIsPublic>
+Result<PortView> Publish(Context& api, const Call& call, const PortCreate& request) {
+  const Group group = TRY(Resolve(api, call));
+  PortSpec port = TRY(control::ReadPortChange(request, group.published));
+  port.is_public = port.is_public || kIsPublic;
   const PublishedPort added = TRY(port.AddedTo(group.published));
-  wanted.published = {added};
+  Group wanted = group;
+  std::erase_if(wanted.published, [&](const PublishedPort& one) { return one.port == port.port; });
+  wanted.published.push_back(added);
   TRY(control::CheckGroupWaysIn(api.control, group, wanted));
   const Network network = TRY(control::PublishGroupPort(api.control, group, port, call.warnings));
   return ports::Describe(api, added, network);
-}
-
-template <bool kIsPublic>
-Result<PortView> Publish(Context& api, const Call& call, const PublishRequest& request) {
-  const Group group = TRY(Resolve(api, call));
-  return PublishAndDescribe(api, call, group, TRY(ports::ReadPort(call, request, kIsPublic)));
-}
-
-Result<PortView> Restrict(Context& api, const Call& call, const PortCreate& request) {
-  const Group group = TRY(Resolve(api, call));
-  const PortSpec port = TRY(control::ToPortSpec(request, ""));
-  return PublishAndDescribe(api, call, group, control::KeepOmitted(port, request, group.published));
 }
 
 Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
@@ -176,7 +169,7 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kTakeMember, Take);
   table.AddDelegable(endpoints::kPublishGroupPort, Publish<false>);
   table.AddDelegable(endpoints::kPublishPublicGroupPort, Publish<true>);
-  table.AddDelegable(endpoints::kRestrictGroupPort, Restrict);
+  table.AddDelegable(endpoints::kRestrictGroupPort, Publish<false>);
   table.AddDelegable(endpoints::kUnpublishGroupPort, Unpublish);
   table.Add(endpoints::kListGroupEvents, Events);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kGroupMetadata);

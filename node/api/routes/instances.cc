@@ -90,7 +90,6 @@ Result<InstanceView> DeleteAfter(Context& api, const Call& call, const DeadlineR
 }
 
 Result<Tags> ChangeTags(Context& api, const Call& call, const TagChange& request) {
-  TRY(control::CheckTagChange(request));
   return control::ChangeTags(api.control, TRY(Resolve(api, call)), request, call.warnings);
 }
 
@@ -138,7 +137,7 @@ Result<std::vector<EventView>> Events(Context& api, const Call& call, const Even
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
   const auto found = TRY(Resolve(api, call));
   return Annotated{store::kInstanceMetadata, found.uuid.value, found.metadata,
-                   control::CheckInstanceMetadata};
+                   /*is_instance=*/true};
 }
 
 Answer ChangePower(Context& api, const Call& call) {
@@ -146,9 +145,6 @@ Answer ChangePower(Context& api, const Call& call) {
   const std::string name = TRY(SplitPath(call.request.path)).back();
   const auto request = FromName<PowerRequest>(name);
   if (!request) return Fail(Code::kInternal, "no such power request: {}", name);
-  // Ignoring this field would cut the power of a guest that was meant to shut down.
-  if (request == PowerRequest::kPowerOff && TRY(ReadField<bool>(call.body, "soft")))
-    return WrongField("soft", "is not supported; to shut the guest down, use …/poweroffsoft");
   if (instance.node != api.self) return api.forward.To(instance.node, call);
   const bool starts = request == PowerRequest::kPowerOn;
   if (!starts || !CanBeRevived(instance)) TRY(CheckIsCreated(instance));
@@ -198,7 +194,10 @@ Result<std::string> Screenshot(Context& api, const Call& call) {
 }  // namespace
 
 Result<Instance> Resolve(Context& api, const Call& call) {
-  return FindOwn<store::InstanceFilter>(call, api.store.instances, "instance");
+  auto found = TRY(FindAllOwn<store::InstanceFilter>(call, api.store.instances, "instance"));
+  // A new instance may take the name of one that is being deleted.
+  Prefer(found, [](const Instance& one) { return !IsEnding(one.state); });
+  return OnlyOne(std::move(found), "instance", call.names.at(0));
 }
 
 Result<NodeId> Host(Context& api, const Call& call) { return TRY(Resolve(api, call)).node; }

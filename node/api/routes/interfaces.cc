@@ -29,13 +29,6 @@ Result<void> Float(Context& api, const Call& call, const FloatRequest& request) 
   const Interface interface = TRY(Resolve(api, call));
   const Interface floated = TRY(control::FloatInterface(api.control, interface, ports, from));
   control::WarnOfSources(api.control, floated.instance, call.warnings);
-  const auto instance = api.control.store.instances.Find(floated.instance);
-  if (instance && !instance->member.group.empty() && !interface.floating.empty() &&
-      (ports || from)) {
-    call.warnings.emplace_back(
-        "a new member in its place gets the open ports of the group; to change those, which "
-        "replaces all members, run sf group set GROUP -f NETWORK --ports PORTS");
-  }
   return {};
 }
 

@@ -143,8 +143,8 @@ Result<NamespaceView> SetPublicPorts(Context& api, const Call& call,
   return Show(api, call);
 }
 
-Result<std::string> AddKey(Context& api, const Call& call, const NamedKeyRequest& request) {
-  return TRY(control::PutKey(api.control, call.ToRequest(), TRY(Resolve(api, call)), request)).name;
+Result<std::string> AddKey(Context& api, const Call& call, const KeyCreate& request) {
+  return TRY(control::AddKey(api.control, call.ToRequest(), TRY(Resolve(api, call)), request)).name;
 }
 
 Result<std::string> ReplaceKey(Context& api, const Call& call, const NamedKeyRequest& request) {

@@ -32,8 +32,8 @@ Answer List(Context& api, const Call& call, const ListQuery& query) {
 /// kInvalid: the name is not unique.
 Result<Network> Resolve(Context& api, const Call& call,
                         NetworkState preferred = NetworkState::kCreated) {
-  return control::ChooseNetwork(TRY(FindAllOwn<store::NetworkFilter>(call, api.store.networks)),
-                                call.names.at(0), preferred);
+  auto found = TRY(FindAllOwn<store::NetworkFilter>(call, api.store.networks, "network"));
+  return control::ChooseNetwork(std::move(found), call.names.at(0), preferred);
 }
 
 /// The view of `network`. If it is being deleted, also the instances for which it waits.

@@ -3,7 +3,6 @@
 // network, at one address for the whole cluster, or at the address of each node.
 #include "node/api/resources.h"
 #include "node/control/networks/interfaces.h"
-#include "node/control/networks/port_requests.h"
 #include "node/control/networks/ways_in.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/interfaces.h"
@@ -29,31 +28,18 @@ Result<std::vector<InstancePortView>> List(Context& api, const Call& call) {
   return ListOf(api, call, TRY(instances::Resolve(api, call)).interfaces);
 }
 
-/// Returns the answer for a port that this call has published at `interface`.
-Result<InstancePortView> DescribeChanged(Context& api, const Call& call, const Interface& interface,
-                                         int port) {
-  control::WarnOfSources(api.control, interface.instance, call.warnings);
-  for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
-    if (each.port == port) return each;
-  }
-  return Fail(Code::kConflict, "port {} was closed by a concurrent request", port);
-}
-
 template <bool kIsPublic>
 Result<InstancePortView> Publish(Context& api, const Call& call,
-                                 const InstancePublishRequest& request) {
+                                 const InstancePortCreate& request) {
+  InstancePortCreate wanted = request;
+  wanted.is_public = wanted.is_public || kIsPublic;
   const Instance instance = TRY(instances::Resolve(api, call));
-  const PortSpec port = TRY(ReadPort(call, request, kIsPublic));
-  const Interface interface =
-      TRY(control::PublishInstancePort(api.control, instance, port, request.network));
-  return DescribeChanged(api, call, interface, port.port);
-}
-
-Result<InstancePortView> Restrict(Context& api, const Call& call,
-                                  const InstancePortCreate& request) {
-  const Instance instance = TRY(instances::Resolve(api, call));
-  const Interface interface = TRY(control::RestrictInstancePort(api.control, instance, request));
-  return DescribeChanged(api, call, interface, request.port);
+  const Interface interface = TRY(control::PublishInstancePort(api.control, instance, wanted));
+  control::WarnOfSources(api.control, instance.uuid, call.warnings);
+  for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
+    if (each.port == wanted.port) return each;
+  }
+  return Fail(Code::kConflict, "port {} was closed by a concurrent request", wanted.port);
 }
 
 Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
@@ -76,17 +62,6 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6) {
   return addresses;
 }
 
-Result<PortSpec> ReadPort(const Call& call, const PublishRequest& request, bool is_public) {
-  if (TRY(ReadField<bool>(call.body, "public")) && !is_public)
-    return WrongField("public", "requires the …/public-ports endpoint");
-  if (IsGiven(call.body, "from"))
-    return WrongField("from", "requires the …/restricted-ports endpoint");
-  return PortSpec{.port = request.port,
-                  .to = request.to.value_or(request.port),
-                  .is_public = is_public,
-                  .protocol = request.protocol.value_or(Protocol::kBoth)};
-}
-
 PortView Describe(Context& api, const PublishedPort& port, const Network& network) {
   PortView view{
       .address = api.publish_address ? ToString(*api.publish_address) : network.floating_gateway,
@@ -106,7 +81,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstancePorts, List);
   table.AddDelegable(endpoints::kPublishInstancePort, Publish<false>);
   table.AddDelegable(endpoints::kPublishPublicInstancePort, Publish<true>);
-  table.AddDelegable(endpoints::kRestrictInstancePort, Restrict);
+  table.AddDelegable(endpoints::kRestrictInstancePort, Publish<false>);
   table.AddDelegable(endpoints::kUnpublishInstancePort, Unpublish);
 }
 

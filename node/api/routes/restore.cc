@@ -47,8 +47,11 @@ Result<std::vector<NamedSnapshotView>> Search(Context& api, const Call& call,
       meant.instance = ref.substr(slash + 1);
     }
   }
-  return control::SearchNamedSnapshots(api.control, call.caller, TRY(ListedOwners(call, meant)),
-                                       meant.instance);
+  auto found = control::SearchNamedSnapshots(api.control, call.caller,
+                                             TRY(ListedOwners(call, meant)), meant.instance);
+  if (!found && found.error().code == Code::kNotFound)
+    found.error().message += HintAtNamesakes<store::InstanceFilter>(call, api.store.instances, ref);
+  return found;
 }
 
 Answer RestoreByUuid(Context& api, const Call& call, const SnapshotRestore& request) {

@@ -10,11 +10,13 @@
 #include <utility>
 
 #include "node/base/json_text.h"
+#include "node/base/number.h"
 #include "node/base/table.h"
 #include "node/base/terminal_text.h"
 #include "node/base/text_encoding.h"
 #include "node/types/event.h"
 #include "node/types/interface.h"
+#include "node/types/json_fields.h"
 #include "node/types/network_request.h"
 #include "node/types/node.h"
 
@@ -112,20 +114,20 @@ std::string TextOf(const Cell& cell, Style style) {
   return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
 }
 
+/// A spreadsheet must not run what a tenant has written, so an apostrophe marks it as text.
+std::string AsCsvField(std::string field) {
+  if (LooksLikeFormula(field) && field != "-" && !ToNumber<double>(field)) field.insert(0, "'");
+  if (field.find_first_of(",\"") == std::string::npos) return field;
+  std::string quoted = "\"";
+  for (const char c : field) quoted.append(c == '"' ? 2 : 1, c);
+  return quoted + '"';
+}
+
 /// Comma-separated values (RFC 4180).
 std::string Separated(const std::vector<Row>& rows) {
   std::string text;
   for (const Row& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      if (i > 0) text += ',';
-      if (row[i].find_first_of(",\"") == std::string::npos) {
-        text += row[i];
-        continue;
-      }
-      text += '"';
-      for (const char c : row[i]) text.append(c == '"' ? 2 : 1, c);
-      text += '"';
-    }
+    for (std::size_t i = 0; i < row.size(); ++i) text += (i > 0 ? "," : "") + AsCsvField(row[i]);
     text += '\n';
   }
   return text;

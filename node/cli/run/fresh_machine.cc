@@ -116,6 +116,7 @@ Result<InstanceView> FreshMachine::Create() {
   if (body["ssh_key"].is_string()) keys_ += "\n" + TextAt(body, "ssh_key");
   body["ssh_key"] = keys_;
   body["name"] = job_.name;
+  body["unique_name"] = true;
   body["lease"] = !job_.keep;
   const bool has_own_network = Has(job_.given, "reach");
   if (!has_own_network && body["network"].empty())

@@ -186,7 +186,7 @@ std::vector<Verb> FloatVerbs() {
 }
 
 Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body) {
-  TRY(ConfirmTwin(client, given));
+  body[KeyOf(&NewInstanceRequest::unique_name)] = true;
   TRY(AddDefaults(client, given, body));
   if (body["network"].empty()) {
     Hint(

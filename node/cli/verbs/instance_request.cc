@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/instance_request.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <sstream>
 
@@ -10,7 +8,6 @@
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
-#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/base/typed_value.h"
@@ -21,7 +18,6 @@
 #include "node/cli/ssh/ssh_keys.h"
 #include "node/cli/verbs/ports.h"
 #include "node/types/codec.h"
-#include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/image_name.h"
 #include "node/types/instance.h"
@@ -330,21 +326,6 @@ Result<void> AddOwnKey(json& body) {
   if (!key) key.error().message += "; for an instance without a key, pass -I ''";
   body["ssh_key"] = TRY(std::move(key)).text;
   return {};
-}
-
-Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
-  if (::isatty(STDERR_FILENO) != 1) return {};
-  const std::string& name = Text(given, "name");
-  const auto others = client.Call(endpoints::kListInstances);
-  const auto is_twin = [&](const InstanceView& other) {
-    return other.name == name && other.name_space == client.name_space();
-  };
-  if (!others || std::ranges::none_of(*others, is_twin)) return {};
-  Hint(fmt::format("an instance named {0} already exists; to replace it: sf instance rebuild {0}",
-                   ReferenceTo(client.name_space(), name)));
-  if (!MayAsk(given) || TerminalColumns() == 0) return {};
-  return Confirm(
-      "This creates a second instance with that name; you must then refer to both by UUID.");
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {

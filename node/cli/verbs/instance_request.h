@@ -24,9 +24,6 @@ Result<void> AddDefaults(ApiClient& client, const Arguments& given, nlohmann::js
 /// Sets `ssh_key` to the user's key, or warns.
 Result<void> AddOwnKey(nlohmann::json& body);
 
-/// Asks a person before a second instance gets a name. A script that reads the output goes on.
-Result<void> ConfirmTwin(ApiClient& client, const Arguments& given);
-
 /// Only the fields for which there are arguments.
 Result<nlohmann::json> InstanceChange(const Arguments& given);
 

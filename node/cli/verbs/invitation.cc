@@ -53,6 +53,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   InvitationRequest request;
   if (Has(given, "keyname")) request.key_name = Text(given, "keyname");
   if (request.key_name == "") return Fail(Code::kInvalid, "--keyname is empty");
+  request.replace = Has(given, "replace");
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
   if (Has(given, "expires"))
@@ -105,7 +106,10 @@ Verb InviteVerb() {
       WithQuotaFlags(
           {{"namespace", "its name"},
            {"--link", "print only the link to the web page", {}, Type::kSwitch},
-           {"--keyname NAME", "name of the key (default: invited- followed by digits)"},
+           {"--keyname NAME",
+            "name of the key; required if another namespace already has one (default: invited- "
+            "followed by digits)"},
+           {"--replace", "with --keyname: replace the key if it exists", {}, Type::kSwitch},
            {"--read-only", "the key may read everything, but change nothing", {}, Type::kSwitch},
            {"--expires DURATION", "expire the key after this time: 12h, 30d"},
            {"--parent NAMESPACE", kParentHelp}}));

@@ -3,6 +3,8 @@
 
 #include <fmt/ranges.h>
 
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
 #include "node/cli/args/confirmation.h"
 #include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
@@ -35,12 +37,28 @@ Result<Outcome> ListKeys(ApiClient& client, const Arguments& given, Style style)
 std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
   return {{"namespace", "its name"},
           {"keyname", "name of the key", name_field},
-          {"key", "the key itself, or - to read it from standard input", &KeyRequest::key,
-           Type::kSecret},
+          {"key", "the key itself, at least 12 characters, or - to read it from standard input",
+           &KeyRequest::key, Type::kSecret},
           {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
            Type::kSwitch},
           {"--expires DURATION", "expire the key after this time: 12h, 30d",
            &KeyRequest::expires_in, Type::kSeconds}};
+}
+
+/// The node takes a short secret, because the original's clients may send one.
+Result<json> SecretRequest(const Arguments& given) {
+  constexpr std::size_t kMinLength = 12;
+  if (DisplayWidth(Trimmed(Text(given, "key"))) >= kMinLength)
+    return json::object();
+  return Fail(Code::kInvalid,
+              "the key must have at least {} characters; sf namespace invite generates one",
+              kMinLength);
+}
+
+Result<json> NewKeyRequest(const Arguments& given) {
+  json request = TRY(SecretRequest(given));
+  request[KeyOf(&KeyCreate::replace)] = Has(given, "replace");
+  return request;
 }
 
 Result<std::string> LossOfLastKey(ApiClient& client, const Target& target) {
@@ -90,14 +108,16 @@ Verb ListKeysVerb() {
 }
 
 Verb AddKeyVerb() {
-  return MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the key with that name.",
-                  "add-key team1 deploy -", Nothing(), KeyParameters(&NamedKeyRequest::key_name));
+  Verb verb = MakeVerb("add-key", endpoints::kAddKey, "Add a key.", "add-key team1 deploy -",
+                       Nothing(), KeyParameters(&NamedKeyRequest::key_name), &NewKeyRequest);
+  verb.parameters.push_back({"--replace", "replace the key if it exists", {}, Type::kSwitch});
+  return verb;
 }
 
 Verb UpdateKeyVerb() {
   return MakeVerb("update-key", endpoints::kReplaceNamedKey,
                   "Replace a key. Clients that logged in with the old one have to log in again.",
-                  "update-key team1 deploy -", Nothing(), KeyParameters({}));
+                  "update-key team1 deploy -", Nothing(), KeyParameters({}), &SecretRequest);
 }
 
 Verb DeleteKeyVerb() {

@@ -134,6 +134,7 @@ Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std:
   if (Trimmed(instance).empty()) return Fail(Code::kInvalid, "the name of the instance is empty");
   NamedSnapshotQuery query;
   query.instance = instance;
+  query.name_space = client.ScopeOf(instance);
   return client.Call(endpoints::kFindNamedSnapshots, {}, query, {.text = text});
 }
 

@@ -2,7 +2,6 @@
 #include "node/cli/verbs/ports.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <utility>
 
 #include "node/base/text.h"
@@ -50,7 +49,7 @@ static View PublishedView() {
 
 static Result<json> PublishRequestOf(const Arguments& given) {
   json request = TRY(PortRequest(Text(given, "port")));
-  if (Has(given, "from") && Has(given, "public")) request["public"] = true;
+  if (Has(given, "public")) request["public"] = true;
   return request;
 }
 
@@ -61,24 +60,13 @@ Parameter SourcesFlag() {
       &FloatRequest::from, Type::kMany};
 }
 
-Verb PublishVerb(const PublishEndpoints& publish, std::string_view help, std::string_view example,
-                 std::vector<Parameter> parameters) {
+Verb PublishVerb(const endpoints::Operation& publish, std::string_view help,
+                 std::string_view example, std::vector<Parameter> parameters) {
   parameters.push_back(
       {"--public", "publish the port on each node's own address", {}, Type::kSwitch});
   parameters.push_back(SourcesFlag());
-  return {.name = "publish",
-          .calls = {publish.plain, publish.with_public, publish.with_sources},
-          .help = help,
-          .example = example,
-          .view = PublishedView(),
-          .parameters = std::move(parameters),
-          .adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
-            enum : std::uint8_t { kPlain, kWithPublic, kWithSources };  // as in `calls`
-            const auto other = Has(given, "public") ? kWithPublic : kPlain;
-            verb.calls = {verb.calls.at(Has(given, "from") ? kWithSources : other)};
-            return {};
-          },
-          .body = &PublishRequestOf};
+  return MakeVerb("publish", publish, help, example, PublishedView(), std::move(parameters),
+                  &PublishRequestOf);
 }
 
 std::vector<Verb> PortVerbs() {
@@ -89,15 +77,14 @@ std::vector<Verb> PortVerbs() {
                                        {"FROM", &PortView::from, Format::kOptional},
                                        {"ONLY", &PortView::protocol, Format::kOptional}};
   return {
-      PublishVerb({endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
-                   endpoints::kRestrictInstancePort},
+      PublishVerb(endpoints::kPublishInstancePort,
                   "Publish a port of an instance, and print its address.", "publish web1 443:8443",
                   {instance,
                    {"port",
                     "external port; 443:8443 if the instance uses another one; add /tcp or /udp to "
                     "open only that protocol"},
                    {"--network", "network of the interface (default: the first with NAT)",
-                    &InstancePublishRequest::network}}),
+                    &InstancePortCreate::network}}),
       MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
                "unpublish web1 443", Nothing(),
                {instance, {"port", "external port; add /tcp or /udp to close only that protocol"}},

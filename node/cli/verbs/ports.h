@@ -10,15 +10,9 @@ namespace sf::cli {
 /// `sf instance publish`, `unpublish` and `ports`.
 std::vector<Verb> PortVerbs();
 
-struct PublishEndpoints {
-  endpoints::Operation plain;
-  endpoints::Operation with_public;
-  endpoints::Operation with_sources;
-};
-
 /// `sf instance publish` or `sf group publish`. It adds --public and --from to the `parameters`.
-Verb PublishVerb(const PublishEndpoints& publish, std::string_view help, std::string_view example,
-                 std::vector<Parameter> parameters);
+Verb PublishVerb(const endpoints::Operation& publish, std::string_view help,
+                 std::string_view example, std::vector<Parameter> parameters);
 /// The table of the addresses at which the nodes answer public ports.
 Part PublicAddressesPart();
 

@@ -230,7 +230,6 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
   const std::size_t slash = source.rfind('/');
   const NamedSnapshotView snapshot =
       TRY(ChooseSnapshot(client, source.substr(0, slash), source.substr(slash + 1)));
-  TRY(ConfirmTwin(client, given));
   if (!body.contains("ssh_key")) TRY(AddOwnKey(body));
   return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style, tags);
 }

@@ -77,20 +77,26 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
   if (secret.empty()) return Fail(Code::kInvalid, "key is an empty line");
   if (secret.size() > kLongestSecret)
     return Fail(Code::kInvalid, "key is longer than {} bytes", kLongestSecret);
-  if (IsGiven(request.body, "scopes"))
-    return WrongField("scopes", "is not supported; use read_only to restrict a key");
 
   const auto lesser = std::ranges::find(space.lesser_keys, name, &NamespaceKey::name);
   const NamespaceKey before = lesser == space.lesser_keys.end() ? NamespaceKey() : *lesser;
   NamespaceKey key = TRY(MakeKey(name, secret));
   key.read_only = wanted.read_only.value_or(before.read_only);
-  key.expires_at = TRY(EndOfKey(wanted)).value_or(before.expires_at);
+  const std::optional<std::int64_t> end = TRY(EndOfKey(wanted));
+  key.expires_at = end.value_or(before.expires_at);
   if (key.expires_at != 0 && key.expires_at <= EpochNow()) {
     return Fail(Code::kInvalid,
                 "key {} has expired: set a new lifetime with expires_in, or delete the key first",
                 name);
   }
   if (const std::int64_t latest = request.caller.key_expires_at; latest != 0) {
+    if (end > latest) {
+      return InField(wanted.expires_in ? "expires_in" : "expiry",
+                     Fail(Code::kForbidden,
+                          "key {} would outlast your own key; choose a shorter lifetime, or none "
+                          "to let both expire together",
+                          name));
+    }
     if (key.expires_at == 0 || key.expires_at > latest) {
       key.expires_at = latest;
       request.warnings.push_back(
@@ -100,11 +106,23 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
   return key;
 }
 
-Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
-                            const NamedKeyRequest& wanted) {
+Result<NamespaceKey> AddKey(Context& context, const Request& request, const Namespace& space,
+                            const KeyCreate& wanted) {
   NamespaceKey key = TRY(AdmitKey(request, space, wanted));
-  TRY(context.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
-  if (std::ranges::count(space.key_names, key.name) > 0) WakeAll(context);
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    const Namespace locked = TRY(within.store.namespaces.Lock(space.name));
+    const bool exists = std::ranges::count(locked.key_names, key.name) > 0;
+    if (exists && !wanted.replace) {
+      return Because(Reason::kNameInUse,
+                     InField("key_name", Fail(Code::kConflict,
+                                              "key {} of {} already exists; choose another name, "
+                                              "or replace it (sf: --replace)",
+                                              key.name, space.name)));
+    }
+    TRY(within.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
+    if (exists) WakeAll(within);
+    return {};
+  }));
   return key;
 }
 
@@ -114,7 +132,7 @@ Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const 
   if (std::ranges::count(space.key_names, wanted.key_name) == 0)
     return Fail(Code::kNotFound, "key {:.63} of namespace {} not found", wanted.key_name,
                 space.name);
-  return PutKey(context, request, space, wanted);
+  return AddKey(context, request, space, {wanted, /*replace=*/true});
 }
 
 Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namespace& space,

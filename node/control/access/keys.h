@@ -22,9 +22,10 @@ Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space);
 Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
                               const NamedKeyRequest& wanted);
 
-/// Adds a key, or replaces the one of its name.
-Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
-                            const NamedKeyRequest& wanted);
+/// Adds a key. If its name is in use, it replaces that key if `wanted` allows it, or returns
+/// kConflict.
+Result<NamespaceKey> AddKey(Context& context, const Request& request, const Namespace& space,
+                            const KeyCreate& wanted);
 
 /// Returns kNotFound unless there is a key of this name.
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,

@@ -131,11 +131,17 @@ Result<Namespace> NamespaceToInviteTo(Context& context, const Request& request,
       return space;
     }
   }
+  if (!space) return space;
   // A second person of this name would get the machines of the first.
-  if (space &&
-      (wanted.limits || wanted.parent.value_or(space->parent.value) != space->parent.value))
+  if (wanted.limits || wanted.parent.value_or(space->parent.value) != space->parent.value)
     return NameInUse(space->name);
-  return space;
+  if (wanted.key_name || space->name == request.caller.name_space) return space;
+  space = context.store.namespaces.Lock(space->name);
+  if (!space || space->key_names.empty()) return space;
+  auto refusal = NameInUse(space->name);
+  refusal.value().message +=
+      "; choose another name, or name a further key for that namespace (sf: --keyname)";
+  return refusal;
 }
 
 }  // namespace
@@ -163,23 +169,24 @@ Result<Namespace> CreateNamespace(Context& context, const Request& request,
   if (wanted.key_name) {
     key = TRY(AdmitKey(request, fresh, TRY(ReadRequest<NamedKeyRequest>(request.body))));
   } else {
-    request.Ignores({"key", "read_only", "expires_in", "expiry"}, "without key_name");
+    TRY(request.CheckLacks({"key", "read_only", "expires_in", "expiry"}, "requires key_name"));
   }
-  if (!TRY(MakeNamespace(context, request.caller, fresh, key)))
-    request.Ignores({"key_name"}, "because the namespace already exists");
+  const bool is_new = TRY(MakeNamespace(context, request.caller, fresh, key));
+  if (!is_new && key) return NameInUse(fresh.name);
   return context.store.namespaces.Find(fresh.name);
 }
 
 Result<InvitationView> Invite(Context& context, const Request& request, const std::string& name,
                               const InvitationRequest& wanted) {
   constexpr std::size_t kSecretBytes = 16;
+  if (!wanted.key_name) TRY(request.CheckLacks({"replace"}, "requires key_name"));
   return Together<InvitationView>(
       context, store::Finish::kCommit, [&](Context& within) -> Result<InvitationView> {
         const Namespace space = TRY(NamespaceToInviteTo(within, request, name, wanted));
         const std::string secret = RandomHex(kSecretBytes);
-        const NamespaceKey key = TRY(PutKey(within, request, space,
-                                            {{static_cast<const KeyRights&>(wanted), secret},
-                                             wanted.key_name.value_or(UnusedKeyName(space))}));
+        const NamedKeyRequest named{{static_cast<const KeyRights&>(wanted), secret},
+                                    wanted.key_name.value_or(UnusedKeyName(space))};
+        const NamespaceKey key = TRY(AddKey(within, request, space, {named, wanted.replace}));
         return InvitationView{
             .name_space = space.name.value,
             .key_name = key.name,

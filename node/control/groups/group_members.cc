@@ -21,11 +21,7 @@ using nlohmann::json;
 /// them.
 json HiddenPartsOf(const Instance& parsed, const json& request) {
   json floats = json::array();
-  for (const InterfaceSpec& nic : parsed.spec.interfaces) {
-    AdmittedPorts ports = nic.open_ports.value_or(AdmittedPorts());
-    std::ranges::sort(ports);
-    floats.push_back(json::array({nic.floating, ShowOpenPorts(ports)}));
-  }
+  for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
   return json::array({floats, LifetimeOf(parsed), request.value(kRevision, json())});
 }
 

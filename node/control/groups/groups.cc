@@ -45,12 +45,6 @@ Result<void> SetHealthCheck(const std::optional<std::string>& ready, Group& grou
 /// Copies the fields of `given` that members have to `wanted`. Null removes a field.
 Result<void> MergeMemberFields(const json& given, json& wanted) {
   if (!given.is_object()) return WrongField("instance", "is not an object");
-  if (IsGiven(given, "placed_on")) {
-    return InField(
-        "instance.placed_on",
-        Fail(Code::kInvalid,
-             "placed_on is not supported for groups: their members are spread across nodes"));
-  }
   static const json known = ToApi(MemberCreate());
   for (const auto& field : given.items()) {
     if (!known.contains(field.key()) || field.key() == "image") continue;
@@ -90,34 +84,31 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   return member;
 }
 
-/// Applies CheckGuestSetup() to the members of a group that changes from `before` to `wanted`.
-Result<void> CheckMemberSetup(const json& body, const Group& before, const Group& wanted) {
-  const auto checked = CheckGuestSetup(ParseMember(before, before.wanted).value_or(Instance()).spec,
-                                       TRY(ParseMember(wanted, wanted.wanted)).spec);
-  if (!checked) return InMember(body, checked.error());
-  return {};
-}
-
-/// Checks the member of a new request.
-Result<void> AdmitMember(Context& context, const Request& request,
+/// Checks the member of a new request. `before` is that of the present one, if any.
+Result<void> AdmitMember(Context& context, const Request& request, const Instance& before,
                          const Result<Instance>& described) {
   if (!described) return InMember(request.body, described.error());
+  if (const auto checked = CheckNewValues(before, *described); !checked)
+    return InMember(request.body, checked.error());
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
   WarnOfFewCpus(context, *described, request.warnings);
   return {};
 }
 
-/// Does the same for a group that exists, and whose members may end for this request.
-Result<void> AdmitNewRequest(Context& context, const Request& request,
+/// Does the same for a `group` that exists, and whose members may end for this request.
+Result<void> AdmitNewRequest(Context& context, const Request& request, const Group& group,
                              const Result<Instance>& described) {
-  TRY(AdmitMember(context, request, described));
+  const Instance before = ParseMember(group, group.wanted).value_or(Instance());
+  TRY(AdmitMember(context, request, before, described));
   const auto is_from_url = [](const InstanceDisk& disk) {
     return !disk.url.empty() && disk.blob.empty();
   };
   if (std::ranges::any_of(described->disks, is_from_url)) return RefreshImages(context, *described);
   const auto usable = Successor::Admit(context, *described);
-  if (!usable && usable.error().code == Code::kInvalid)
-    request.warnings.push_back("the group cannot create members: " + usable.error().message);
+  if (usable || usable.error().code != Code::kInvalid) return {};
+  if (ToApi(before.spec.disks) != ToApi(described->spec.disks))
+    return InMember(request.body, usable.error());
+  request.warnings.push_back("the group cannot create members: " + usable.error().message);
   return {};
 }
 
@@ -194,33 +185,6 @@ void WarnOfDropped(const Instance& before, const Instance& after,
                   drops_disks ? "; to change only the image, use image (sf: --image)" : ""));
 }
 
-/// An undo opens nothing, so the `former` request for members gets the open ports of the `present`
-/// one, and no floating address that this one lacks.
-void KeepOpenPorts(const json& present, json& former) {
-  const auto interfaces_of = [](const json& request) {
-    return ReadAnswer<MemberCreate>(request).value_or(MemberCreate()).interfaces;
-  };
-  const auto now = interfaces_of(present);
-  const auto then = interfaces_of(former);
-  for (std::size_t i = 0; i < then.size(); ++i) {
-    const InterfaceCreate open = i < now.size() ? now[i] : InterfaceCreate();
-    if (!then[i].floating || (open.floating && open.open_ports == then[i].open_ports)) continue;
-    former["network"][i].update({{"float", open.floating}, {"open_ports", open.open_ports}});
-  }
-}
-
-/// A floating address that names no ports in the `wanted` request keeps the `present` ones.
-void KeepOmittedPorts(const json& present, json& wanted) {
-  if (!IsGiven(present, "network") || !IsGiven(wanted, "network")) return;
-  const json& before = present["network"];
-  json& after = wanted["network"];
-  for (std::size_t i = 0; i < std::min(before.size(), after.size()); ++i) {
-    if (IsGiven(before[i], "open_ports") && !IsGiven(after[i], "open_ports") &&
-        ReadAnswer<InterfaceCreate>(after[i]).value_or(InterfaceCreate()).floating)
-      after[i]["open_ports"] = before[i]["open_ports"];
-  }
-}
-
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   if (edit == GroupEdit::kRoll) {
     group.wanted[kRevision] = group.version;
@@ -230,7 +194,7 @@ Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
     return Fail(Code::kConflict, "group {} has no previous completed rollout to revert to",
                 group.name);
   } else {
-    KeepOpenPorts(group.wanted, group.previous);
+    InheritOpenPorts(group.wanted, group.previous, Inherit::kAlways);
     group.wanted = std::exchange(group.previous, json());
     group.completed = MarkOf(group.wanted);
   }
@@ -250,10 +214,11 @@ struct RowChange {
 
 Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& change) {
   store::RequestEffects effects;
+  Group before;
   const auto edit = [&](Group& group,
                         const std::vector<Instance>& members) -> Result<store::RequestEffects> {
     if (IsComplete(group, members)) group.completed = MarkOf(group.wanted);
-    const Group before = group;
+    before = group;
     TRY(change.edit(group));
     if (!change.described) return store::RequestEffects();
 
@@ -270,6 +235,7 @@ Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& 
   };
   return Together<Group>(context, store::Finish::kCommit, [&](Context& within) -> Result<Group> {
     Group group = TRY(within.store.groups.Change(id, edit));
+    TRY(PassOpenPortsToMembers(within, before, group));
     for (const auto& [member, former] : effects.former_metadata) {
       TRY(ChangeMetadata(within.store, store::kInstanceMetadata, member.value, former,
                          (*change.described)->metadata));
@@ -312,7 +278,7 @@ std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
                       std::back_inserter(differences));
   }
   for (Difference& difference : differences) {
-    difference.in_place = difference.field == "metadata";
+    difference.in_place = difference.field == "metadata" || difference.field == "open_ports";
     difference.field = "instance." + difference.field;
   }
   if (NeedsReplacement(differences)) return differences;
@@ -363,7 +329,8 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
     return {};
   };
   if (has_new_request)
-    TRY(AdmitNewRequest(context, request, row.described.emplace(DescribeMember(context, wanted))));
+    TRY(AdmitNewRequest(context, request, is,
+                        row.described.emplace(DescribeMember(context, wanted))));
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     for (const PublishedPort& port : is.published) {
       if (std::ranges::none_of(wanted.published, std::bind_front(&PortSpec::Keeps, SpecOf(port))))
@@ -396,12 +363,11 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
   TRY(ReadWholeGroup(asked, group));
   const Instance member = TRY(CheckGroup(group, request.body));
   TRY(CheckGroupWaysIn(context, Group(), group));
-  TRY(CheckMemberSetup(request.body, Group(), group));
 
   return Together<Group>(context, store::Finish::kCommit, [&](Context& outer) -> Result<Group> {
     TRY(WithDefaultNetwork(
         outer, request.caller, member.spec, [&](Context& within) -> Result<void> {
-          TRY(AdmitMember(within, request, DescribeMember(within, group)));
+          TRY(AdmitMember(within, request, Instance(), DescribeMember(within, group)));
           return PublishAll(within, request, TRY(within.store.groups.Create(group)),
                             group.published);
         }));
@@ -431,7 +397,6 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
   const bool sets_request = edit == GroupEdit::kSet && IsGiven(request.body, "instance");
   const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
   if (sets_request) TRY(CheckGroupWaysIn(context, group, preview));
-  if (sets_request) TRY(CheckMemberSetup(request.body, group, preview));
   RowChange row{.edit = {}, .renews_stale_members = sets_request};
   row.edit = [&](Group& present) -> Result<void> {
     TRY(ApplyEdit(edit, body, present));
@@ -445,7 +410,7 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
       sets_request ? TRY(ParseMember(preview, preview.wanted)).spec : InstanceSpec();
   TRY(WithDefaultNetwork(context, request.caller, named, [&](Context& within) -> Result<void> {
     row.described.emplace(DescribeMember(within, preview));
-    if (edit != GroupEdit::kUndo) TRY(AdmitNewRequest(within, request, *row.described));
+    if (edit != GroupEdit::kUndo) TRY(AdmitNewRequest(within, request, group, *row.described));
     changed = TRY(StoreChange(within, group.uuid, row));
     return within.store.groups.RecordNamedInFull(group, in_full);
   }));
@@ -464,11 +429,10 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
     wanted.ready_by = "";
   }
   TRY(ReadWholeGroup(asked, wanted));
-  KeepOmittedPorts(group.wanted, wanted.wanted);
+  InheritOpenPorts(group.wanted, wanted.wanted, Inherit::kIfOmitted);
   const Instance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");
   TRY(CheckGroupWaysIn(context, group, wanted));
-  TRY(CheckMemberSetup(request.body, group, wanted));
   ChangeView change;
   TRY(WithDefaultNetwork(context, request.caller, member.spec,
                          [&](Context& within) -> Result<void> {
@@ -488,6 +452,9 @@ Result<Network> PublishGroupPort(Context& context, const Group& group, const Por
     TRY(context.store.groups.Publish(group.uuid, member.interfaces, port, context.shares_ports));
     WakeHolder(context);
     spec.published = {port};
+    for (const PublishedPort& other : group.published) {
+      if (other.port != port.port) spec.published.push_back(SpecOf(other));
+    }
     WarnOfSources(context, member.interfaces, warnings);
     return network;
   }

@@ -51,6 +51,7 @@ Result<NamespaceId> AdmitImage(const Context& context, const Caller& caller,
                                const std::string& name, const ImageAdd& wanted) {
   NamespaceId owner = TRY(ImageOwner(caller, wanted.name_space));
   TRY(CheckImageName(name, IsReserved(context, name)));
+  TRY(CheckNewImageName(context, owner, fmt::format("sf://label/{}/{}", owner, name)));
   TRY(CheckAllMetadata(wanted.metadata, CheckMetadata));
   return owner;
 }

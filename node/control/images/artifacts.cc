@@ -75,6 +75,7 @@ Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
 Result<Artifact> SetLabel(Context& context, const Request& request, const Label& label,
                           const std::string& blob_uuid) {
   TRY(ManagedNamespace(request.caller, label.name_space.value));
+  TRY(CheckNewImageName(context, label.name_space, label.url));
   const StoredBlob stored = TRY(FindBlob(context.store.blobs, request.caller, blob_uuid));
   Artifact artifact = TRY(context.store.artifacts.Publish({.name_space = label.name_space,
                                                            .type = "label",

@@ -221,6 +221,7 @@ Result<FoundImage> FindSuccessorsImage(Context& context, const Request& request,
   TRY(CheckSnapshotIsDone(context, succession.predecessor, word));
   const auto find = succession.is_rebuild ? FindOwnersImage : FindImage;
   FoundImage found = TRY(find(context, request.caller, spec.name_space, word));
+  TRY(CheckImageIsMeant(context, request.caller, spec.name_space, word, found.full_name));
   TRY(WarnOfShadowed(context, request, spec.name_space, word, found.full_name));
   return found;
 }

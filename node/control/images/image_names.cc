@@ -15,6 +15,7 @@
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/types/json_fields.h"
 
 namespace sf::control {
 namespace {
@@ -299,6 +300,14 @@ Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& n
   return ViewsOf(std::move(named));
 }
 
+Result<void> CheckNewImageName(const Context& context, const NamespaceId& owner,
+                               const std::string& url) {
+  auto checked = CheckIsNoFormula(LastPartOf(url), "name");
+  if (checked || TRY(context.store.artifacts.List({.source_url = url, .owner = owner})).empty())
+    return checked;
+  return {};
+}
+
 Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text) {
   if (const auto exact = std::ranges::find(images, text, &ImageView::name); exact != images.end())
     return *exact;
@@ -316,6 +325,18 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text) {
   return FindImageIn(ViewsOf(TRY(NameImages(context, name_space))), text);
+}
+
+Result<void> CheckImageIsMeant(Context& context, const Caller& caller, const NamespaceId& owner,
+                               const std::string& word, const std::string& full_name) {
+  if (caller.name_space == owner || full_name.empty() || full_name == word) return {};
+  const auto callers = FindImageByName(context, caller.name_space, word);
+  if (!callers && callers.error().code != Code::kNotFound) return tl::unexpected(callers.error());
+  if (!callers || callers->url == full_name || VendorUrlOf(context, word) == full_name) return {};
+  const auto owners = FindImageByName(context, owner, full_name);
+  if (owners && owners->blob_uuid == callers->blob_uuid) return {};
+  return Fail(Code::kConflict, "{} means {} in namespace {}, but {} in yours; specify one of these",
+              word, full_name, owner, callers->url);
 }
 
 Result<void> WarnOfShadowed(Context& context, const Request& request, const NamespaceId& owner,
@@ -370,6 +391,12 @@ Result<std::vector<std::string>> UseFullImageNames(Context& context, const Reque
       *base = *former;
     } else {
       const std::string full_name = TRY(FullNameOf(context, group.name_space, word));
+      // A label that the group's namespace has itself keeps its spelling.
+      const bool is_own_label = full_name.empty() && word.starts_with(kLabelPrefix);
+      const std::string meaning =
+          is_own_label ? FindImageByName(context, group.name_space, word).value_or(ImageView()).url
+                       : full_name;
+      TRY(CheckImageIsMeant(context, request.caller, group.name_space, word, meaning));
       if (!full_name.empty()) *base = full_name;
       if (!group.wanted.empty())
         TRY(WarnOfShadowed(context, request, group.name_space, word, full_name));

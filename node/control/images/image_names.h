@@ -20,6 +20,11 @@ bool IsReserved(const Context& context, const std::string& word);
 /// it, so trust is not enough.
 Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::string>& named);
 
+/// Checks the last part of `url`, the full name of a label or an upload, unless `owner` has such an
+/// artifact already.
+Result<void> CheckNewImageName(const Context& context, const NamespaceId& owner,
+                               const std::string& url);
+
 /// Returns the images that `name_space` can use: the short names, its own, and shared ones.
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space);
 
@@ -29,6 +34,11 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
 /// Does the same for the images of `name_space`, but leaves out origin, age and users.
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text);
+
+/// A tenant must not slip its own image into an instance that somebody else makes for it. Returns
+/// kConflict if `word` means the image `full_name` for `owner`, but another file for the caller.
+Result<void> CheckImageIsMeant(Context& context, const Caller& caller, const NamespaceId& owner,
+                               const std::string& word, const std::string& full_name);
 
 /// Warns if `word`, which means the image `full_name` for an instance of `owner`, is also the name
 /// of another file there or in the caller's namespace. An empty `full_name` is no stored image.

@@ -9,6 +9,7 @@
 #include "node/base/typed_value.h"
 #include "node/base/uuid.h"
 #include "node/control/images/disk_bases.h"
+#include "node/control/images/image_names.h"
 
 namespace sf::control {
 
@@ -25,6 +26,7 @@ Result<store::Publication> PlanPublication(const Context& context, const Caller&
   const std::string url = fmt::format("sf://upload/{}/{}", wanted.name_space, name);
   const auto usable = images::ParseImageRef(url);
   if (!usable) return Fail(usable.error().code, "the name is invalid: {}", usable.error().message);
+  TRY(CheckNewImageName(context, wanted.name_space, url));
   wanted.source_url = target.source_url.value_or(url);
   const auto source = images::ParseImageRef(wanted.source_url);
   if (!source || std::holds_alternative<images::BlankDisk>(*source) ||
@@ -44,7 +46,8 @@ Result<Upload> BeginUpload(Context& context, const Request& request, const Uploa
   if (wanted.name) {
     owner = TRY(PlanPublication(context, request.caller, *wanted.name, wanted)).name_space;
   } else {
-    request.Ignores({"namespace", "shared", "artifact_type", "source_url"}, "without name");
+    TRY(request.CheckLacks({"namespace", "shared", "artifact_type", "source_url"},
+                           "requires name"));
   }
   TRY(context.store.namespaces.CheckHasRoom(
       owner, {{"disk", wanted.size / kUnit + (wanted.size % kUnit > 0 ? 1 : 0)}}));

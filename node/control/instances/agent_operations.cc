@@ -2,10 +2,8 @@
 #include "node/control/instances/agent_operations.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
-#include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/password.h"
@@ -18,7 +16,6 @@ namespace {
 
 constexpr std::size_t kMaxGuestPath = 4096;
 constexpr std::size_t kMaxCommandLine = 64 << 10;
-constexpr int kPermissionBits = 0777;
 constexpr int kMostMode = 0177777;
 
 Result<void> CheckGuestArgument(const std::string& text, const char* field, std::size_t most) {
@@ -26,50 +23,27 @@ Result<void> CheckGuestArgument(const std::string& text, const char* field, std:
   return Fail(Code::kInvalid, "{} must be 1 to {} bytes long, without NUL bytes", field, most);
 }
 
-/// Some clients send the number 33188 as a text, and people write "0644" or "755". Three digits
-/// above 511 are octal, because the decimal number would set the sticky bit of a file.
-std::optional<int> ModeInDigits(const std::string& text, std::vector<std::string>& warnings) {
-  const auto decimal = ToNumber<int>(text);
-  int octal = 0;
+/// Digits are octal, as for chmod(1). But the original's clients send a whole st_mode in decimal,
+/// like "33188", which has more than four digits and no leading zero.
+std::optional<int> ModeInDigits(const std::string& text) {
+  constexpr std::size_t kMaxOctalDigits = 4;
+  const int base = text.size() <= kMaxOctalDigits || text.starts_with('0') ? 8 : 10;
   const char* const end = text.data() + text.size();
-  const bool may_be_octal = decimal && std::from_chars(text.data(), end, octal, 8).ptr == end;
-  if (text.starts_with('0')) return may_be_octal ? std::optional(octal) : std::nullopt;
-  if (!may_be_octal || text.size() > 4) return decimal;
-  if (text.size() == 3 && decimal > kPermissionBits) return octal;
-  warnings.push_back(
-      fmt::format("mode {0} is read as a decimal number; for an octal one, write 0{0}", text));
-  return decimal;
+  int mode = 0;
+  const auto [stop, error] = std::from_chars(text.data(), end, mode, base);
+  return error == std::errc() && stop == end ? std::optional(mode) : std::nullopt;
 }
 
-/// Reads a number, also as a string of digits, or a symbolic mode of chmod(1). The API requires
-/// kNotReady for anything else.
-Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
-                                    std::vector<std::string>& warnings) {
+/// Reads a number, a string of digits, or a symbolic mode of chmod(1).
+Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode) {
   std::optional<std::int64_t> number = ToWholeNumber(mode);
   if (mode.is_string()) {
     const auto& text = mode.get_ref<const std::string&>();
     if (text.size() <= kMaxGuestPath && IsSymbolicMode(text)) return mode;
-    number = ModeInDigits(text, warnings);
+    number = ModeInDigits(text);
   }
   if (number && *number >= 0 && *number <= kMostMode) return nlohmann::json(*number);
-  return Fail(Code::kNotReady, "mode must be a number up to {}, or symbolic like u+x,go=r",
-              kMostMode);
-}
-
-/// Unlike a put, a write has no clients that expect a 406, or a sticky bit for 644.
-Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
-                                       std::vector<std::string>& warnings) {
-  constexpr int kLikelyOctal = 999;
-  // Users mean these as octal: decimal 400 would be rw--w----.
-  constexpr std::array kUsualOctal = {"400", "440", "444", "500"};
-  const bool is_octal =
-      std::ranges::any_of(kUsualOctal, [&](const char* one) { return given == one; });
-  auto mode =
-      ReadFileMode(is_octal ? nlohmann::json("0" + given.get<std::string>()) : given, warnings);
-  if (!mode) return InField("mode", Fail(Code::kInvalid, "{}", mode.error().message));
-  if (!given.is_number() || given <= kPermissionBits || given > kLikelyOctal) return mode;
-  return WrongField("mode", R"({0} is a decimal number; for an octal one, write "0{0}")",
-                    given.dump());
+  return WrongField("mode", R"(must be octal like "0644", or symbolic like "u+x,go=r")");
 }
 
 Result<std::string> ReadInlineBytes(const std::string& text, const std::string& field) {
@@ -111,7 +85,9 @@ Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
                                     const Instance& instance, const PutFileRequest& wanted) {
   TRY(CheckAgentIsReady(instance));
   TRY(CheckGuestArgument(wanted.path, "path", kMaxGuestPath));
-  const nlohmann::json mode = TRY(ReadFileMode(wanted.mode, request.warnings));
+  auto read = ReadFileMode(wanted.mode);
+  if (!read) read.error().code = Code::kNotReady;  // The original's API answers 406.
+  const nlohmann::json mode = TRY(std::move(read));
   const Blob blob = TRY(FindBlob(context.store.blobs, request.caller, wanted.blob_uuid)).blob;
   if (!blob.stored) {
     return Fail(
@@ -141,10 +117,12 @@ Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance
   return AskAgent(context, instance, {std::move(command)});
 }
 
-Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
-                                      const Instance& instance, const WriteFileRequest& wanted) {
+Result<AgentOperation> WriteGuestFile(Context& context, const Instance& instance,
+                                      const WriteFileRequest& wanted) {
   TRY(CheckGuestArgument(wanted.path, "path", kMaxGuestPath));
-  const nlohmann::json mode = TRY(ReadModeToWrite(wanted.mode, request.warnings));
+  // JSON has no octal numbers, so nobody can tell what 400 means.
+  if (wanted.mode.is_number()) return WrongField("mode", R"(must be a string, like "0644")");
+  const nlohmann::json mode = TRY(ReadFileMode(wanted.mode));
   const std::string content = TRY(ReadInlineBytes(wanted.content.value_or(""), "content"));
   TRY(CheckAgentIsReady(instance));
   return AskAgent(context, instance,

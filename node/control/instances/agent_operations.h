@@ -26,8 +26,8 @@ Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance
                                       const std::string& command_line,
                                       std::string_view purpose = {});
 
-Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
-                                      const Instance& instance, const WriteFileRequest& wanted);
+Result<AgentOperation> WriteGuestFile(Context& context, const Instance& instance,
+                                      const WriteFileRequest& wanted);
 
 Result<AgentOperation> ReadGuestFile(Context& context, const Instance& instance,
                                      const std::string& path);

@@ -46,7 +46,8 @@ Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Reque
                                                    const SnapshotRequest& wanted) {
   TRY(CheckIsCreated(instance));
   const std::vector<std::string> devices = DevicesToCopy(instance, wanted);
-  if (wanted.device) request.Ignores({"all"}, "together with device");
+  if (wanted.device && wanted.all)
+    request.warnings.emplace_back("all has no effect together with device");
   std::vector<Snapshot> requested;
   if (devices.empty()) {
     request.warnings.push_back(fmt::format("no snapshot is taken, because {} has no disk{}{:.40}",

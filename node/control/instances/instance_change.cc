@@ -36,15 +36,6 @@ Result<void> CheckIsInNoGroup(const Instance& instance) {
               instance.spec.name);
 }
 
-/// An answer names these fields differently. Sent back as it is, it would ask for no interfaces.
-Result<void> CheckIsNoAnswer(const json& body) {
-  for (const auto& [shown, asked] : {std::pair("disk_spec", "disk"), {"interfaces", "network"}}) {
-    if (IsGiven(body, shown) && !IsGiven(body, asked))
-      return WrongField(shown, "is a response field; in a request, use {}", asked);
-  }
-  return {};
-}
-
 /// Returns the seconds from the creation of the first instance that had this deadline until then,
 /// because a successor inherits it. Returns nothing if the row of that instance is gone.
 std::optional<double> GrantedLifetime(Context& context, Instance instance) {
@@ -77,17 +68,24 @@ void CompareDeadline(Context& context, const Request& request, const Instance& i
   }
 }
 
-/// Another name of the same file is no difference, but the two names may part later.
-void WarnOfKeptNames(const Request& request, const InstanceSpec& is, const InstanceSpec& wanted) {
+/// Another name of the same file needs no new disk, but a later rebuild must follow that name.
+void CompareImageNames(const InstanceSpec& is, const InstanceSpec& wanted,
+                       std::vector<Difference>& differences) {
+  if (std::ranges::count(differences, "disk", &Difference::field) > 0) return;
   for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
     const std::string kept = is.ImageNameOf(i);
     const std::string named = wanted.ImageNameOf(i);
     if (kept.empty() || named.empty() || kept == named) continue;
-    request.warnings.push_back(
-        fmt::format("{} already uses the same file as {}; a rebuild will still use {}, unless you "
-                    "specify an image",
-                    is.name, named, kept));
+    differences.push_back({"disk", ToApi(is.disks), ToApi(wanted.disks), /*in_place=*/true});
+    return;
   }
+}
+
+Result<void> CheckMayLoseDisks(const Request& request, const char* field, std::string_view why) {
+  if (TRY(ReadField<bool>(request.body, "replace"))) return {};
+  return Because(Reason::kMustReplace,
+                 InField(field, Fail(Code::kConflict,
+                                     "{} {}; set replace to allow the loss of disks", field, why)));
 }
 
 Result<Instance> ReplaceWithFreshDisks(Context& context, const Request& request,
@@ -135,32 +133,23 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   if (has_other_disks) {
     TRY(ResolveBases(context, request, wanted, {instance}));
     differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
+    CompareImageNames(instance.spec, wanted.spec, differences);
   }
   if (is.state == InstanceState::kError)
     differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
 
   CompareDeadline(context, request, is, differences);
-  const bool gets_lease = wanted.leased && !instance.leased;
-  if (gets_lease) {
-    request.warnings.push_back(
-        fmt::format("{} will be deleted unless a client keeps renewing its lease", is.spec.name));
-  }
   ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
-  if (change.verdict != ChangeVerdict::kReplace)
-    WarnOfKeptNames(request, instance.spec, wanted.spec);
   if (change.verdict == ChangeVerdict::kInPlace) {
     const std::int64_t lifetime = LifetimeOf(wanted);
     change.loses_disks =
         HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
-    if (change.loses_disks && !TRY(ReadField<bool>(request.body, "replace"))) {
-      return Because(
-          Reason::kMustReplace,
-          InField(
-              "delete_after",
-              Fail(Code::kConflict,
-                   "delete_after is less than a minute; set replace to allow the loss of disks")));
+    if (change.loses_disks)
+      TRY(CheckMayLoseDisks(request, "delete_after", "is less than a minute"));
+    if (wanted.leased && !instance.leased) {
+      change.loses_disks = true;
+      TRY(CheckMayLoseDisks(request, "lease", "deletes the instance unless it is renewed"));
     }
-    if (gets_lease) change.loses_disks = true;
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
       return ChangeInPlace(within, instance, wanted, change.differences);
     }));
@@ -208,13 +197,12 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
   TRY(CheckIsInNoGroup(instance));
   if (IsEnding(instance.state))
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
-  TRY(CheckIsNoAnswer(request.body));
   ChangeView change;
   const auto done = [&]() -> Result<void> {
     const Instance wanted = TRY(ParseInstanceRequest(
         TRY(InNamespace(request.body, instance.spec.name_space)), request.caller));
     if (wanted.spec.name != instance.spec.name) return WrongField("name", "cannot be changed");
-    TRY(CheckGuestSetup(instance.spec, wanted.spec));
+    TRY(CheckNewValues(instance, wanted));
     return WithDefaultNetwork(context, request.caller, wanted.spec,
                               [&](Context& within) -> Result<void> {
                                 change = TRY(ChangeTo(within, request, instance, wanted));
@@ -228,12 +216,6 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance) {
   TRY(CheckIsInNoGroup(instance));
-  // A caller who sends one of these wants to keep data.
-  for (const auto& [field, route] : {std::pair("snapshot", "restore"), {"undo", "undo"}}) {
-    if (IsGiven(request.body, field))
-      return WrongField(field, "is not valid for a rebuild, which creates new disks; use /{}",
-                        route);
-  }
   const Instance is = AsRequested(instance);
   Succession succession{.predecessor = instance, .is_rebuild = true};
   if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image"))) {

@@ -21,13 +21,11 @@
 namespace sf::control {
 namespace {
 
-/// A child must not slip its own image into an instance that its parent makes for it.
-Result<void> WarnOfChildsImages(Context& context, const Request& request,
-                                const InstanceSpec& spec) {
-  if (!request.caller.children.contains(spec.name_space)) return {};
+Result<void> CheckImagesAreMeant(Context& context, const Caller& caller, const InstanceSpec& spec) {
   for (std::size_t i = 0; i < spec.disks.size(); ++i) {
-    TRY(WarnOfShadowed(context, request, spec.name_space, spec.disks[i].base.value_or(""),
-                       spec.ImageNameOf(i)));
+    const auto checked = CheckImageIsMeant(context, caller, spec.name_space,
+                                           spec.disks[i].base.value_or(""), spec.ImageNameOf(i));
+    if (!checked) return Blame(fmt::format("disk[{}].base", i), checked.error());
   }
   return {};
 }
@@ -42,9 +40,11 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
-  // Only the original's long request may omit the ports, because its clients cannot name them.
-  if (!TextAt(request.body, "image").empty()) TRY(CheckNamesPorts(parsed.spec.interfaces));
-  TRY(CheckGuestSetup({}, parsed.spec));
+  TRY(CheckNewValues(Instance(), parsed));
+  // Only the original's long request may omit the ports, or repeat a name, as its clients do.
+  const bool is_short = !TextAt(request.body, "image").empty();
+  if (is_short) TRY(CheckNamesPorts(parsed.spec.interfaces));
+  const bool needs_free_name = TRY(ReadField<bool>(request.body, "unique_name")) || is_short;
   WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
   std::string password;
   if (TRY(ReadField<bool>(request.body, "password"))) password = TRY(GivePassword(parsed.spec));
@@ -56,11 +56,12 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
     Instance wanted = parsed;
     TRY(LookUp(within, request.caller, wanted));
     TRY(CheckJobsNetworkIsIsolated(within, wanted.spec));
-    TRY(WarnOfChildsImages(within, request, wanted.spec));
+    TRY(CheckImagesAreMeant(within, request.caller, wanted.spec));
     TRY(CheckSourcesHold({}, wanted.spec.interfaces));
     WarnOfSources(within, wanted.spec.interfaces, request.warnings);
     NewInstance create{wanted, FromImages(), NewGuest()};
     create.repeatable = repeatable;
+    create.needs_free_name = needs_free_name;
     placed = TRY(MakeInstance(within, create, request.warnings));
     return {};
   };

@@ -214,7 +214,8 @@ Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
     Instance wanted = clone;
     TRY(FindNetworks(within, wanted.spec));
     TRY(CheckMayChooseMacs(within, request.caller, wanted.spec));
-    const NewInstance copy{wanted, origin, NewGuest()};
+    NewInstance copy{wanted, origin, NewGuest()};
+    copy.needs_free_name = true;
     return TRY(MakeInstance(within, copy, request.warnings)).instance;
   };
   TRY(WithDefaultNetwork(context, request.caller, clone.spec, [&](Context& within) -> Result<void> {

@@ -18,6 +18,7 @@
 #include "node/model/machine.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
+#include "node/types/tags.h"
 
 namespace sf::control {
 namespace {
@@ -181,29 +182,33 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   return instance;
 }
 
-Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
-  return sf::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
-}
-
-Result<void> CheckGuestSetup(const InstanceSpec& before, const InstanceSpec& wanted) {
+Result<void> CheckNewValues(const Instance& before, const Instance& wanted) {
+  const InstanceSpec& old = before.spec;
+  const InstanceSpec& spec = wanted.spec;
   for (const auto& [name, field] :
        {std::pair("user_data", &InstanceSpec::user_data), {"ssh_key", &InstanceSpec::ssh_key}}) {
-    const bool is_new = wanted.*field != before.*field || before.has_config_drive();
-    if (is_new && wanted.*field && !wanted.has_config_drive())
+    const bool is_new = spec.*field != old.*field || old.has_config_drive();
+    if (is_new && spec.*field && !spec.has_config_drive())
       return WrongField(name, "cannot reach the guest, because configdrive is none");
   }
-  if (!wanted.user_data || wanted.user_data == before.user_data) return {};
-  const std::string text = images::MendUserData(TRY(DecodeBase64(*wanted.user_data))).text;
-  if (const auto error = images::FindCloudConfigError(text))
-    return WrongField("user_data", "is not a valid cloud-config: {}", *error);
-  return {};
+  if (spec.user_data && spec.user_data != old.user_data) {
+    const std::string text = images::MendUserData(TRY(DecodeBase64(*spec.user_data))).text;
+    if (const auto error = images::FindCloudConfigError(text))
+      return WrongField("user_data", "is not a valid cloud-config: {}", *error);
+  }
+  if (spec.spare_disk_gb > 0 && spec.spare_disk_gb != old.spare_disk_gb &&
+      spec.disks.front().size_gb.value_or(0) > 0)
+    return WrongField("spare_disk", "cannot be combined with a size for the first disk");
+  return CheckNewTags(TagsOf(before.metadata), TagsOf(wanted.metadata), "metadata.tags");
+}
+
+Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
+  return sf::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
 }
 
 void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
                    std::vector<std::string>& warnings) {
   WarnOfNoBoot(architecture, spec, warnings);
-  if (spec.spare_disk_gb > 0 && spec.disks.front().size_gb.value_or(0) > 0)
-    warnings.emplace_back("spare_disk has no effect, because the first disk has a size");
   const auto mended = images::MendUserData(DecodeBase64(spec.user_data.value_or("")).value_or(""));
   if (!mended.warning.empty()) warnings.push_back("user data: " + mended.warning);
 }

@@ -16,15 +16,15 @@ namespace sf::control {
 /// kInvalid names the field of the long form. kNotFound: the caller may not use the namespace.
 Result<Instance> ParseInstanceRequest(const nlohmann::json& body, const Caller& caller);
 
+/// Makes the checks that earlier releases lacked, but only for the values in which `wanted` differs
+/// from `before`. So an instance or a group keeps what it has.
+Result<void> CheckNewValues(const Instance& before, const Instance& wanted);
+
 /// Checks one interface, which errors call `where`. Does not look up its network.
 Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std::string& where);
 
 /// A command for the shell of a guest that adds the keys in `ssh_key`.
 Result<std::string> CommandToAddKeys(const std::string& ssh_key);
-
-/// Returns kInvalid for user data or keys that can never work. It accepts what `before` has, so
-/// that a stored request stays usable.
-Result<void> CheckGuestSetup(const InstanceSpec& before, const InstanceSpec& wanted);
 
 /// Adds a warning for each part of a request that its guest will not get, or will ignore.
 void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,

@@ -62,6 +62,7 @@ struct NewInstance {
   std::optional<Predecessor> predecessor = {};
   std::optional<ForGroup> group = {};
   store::Repeatable repeatable = {};
+  bool needs_free_name = false;  ///< Only a create or a clone can ask for this.
 };
 
 struct PlacedInstance {

@@ -24,20 +24,24 @@ void WarnIfTagsDoNotLast(const Instance& instance, std::vector<std::string>& war
   }
 }
 
-}  // namespace
-
-Result<void> CheckTagChange(const TagChange& change) {
-  for (const std::string& tag : change.add) {
-    if (const auto checked = CheckNewTag(tag); !checked)
-      return InField("add", tl::unexpected(checked.error()));
+Result<void> CheckTagChange(const Instance& instance, const TagChange& change) {
+  const Tags present = TagsOf(instance.metadata);
+  TRY(CheckNewTags(present, change.add, "add"));
+  for (const std::string& tag : change.remove) {
+    if (TagChange{.remove = {tag}}.AppliedTo(present) != present) continue;
+    return InField("remove", Fail(Code::kNotFound, "tag '{:.60}' not found on instance {}", tag,
+                                  instance.spec.name));
   }
   return {};
 }
+
+}  // namespace
 
 Result<Tags> ChangeTags(Context& context, const Instance& instance, const TagChange& change,
                         std::vector<std::string>& warnings) {
   if (IsEnding(instance.state))
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
+  TRY(CheckTagChange(instance, change));
   Tags tags;
   const auto edit = [&](const nlohmann::json& stored) {
     tags = change.AppliedTo(ReadTags(stored));

@@ -10,9 +10,8 @@
 
 namespace sf::control {
 
-Result<void> CheckTagChange(const TagChange& change);
-
-/// Returns all tags of the instance afterwards. Concurrent changes lose no tag.
+/// Returns all tags of the instance afterwards, or kNotFound if it lacks one to remove. Concurrent
+/// changes lose no tag.
 Result<Tags> ChangeTags(Context& context, const Instance& instance, const TagChange& change,
                         std::vector<std::string>& warnings);
 

@@ -29,14 +29,6 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
               instance.uuid);
 }
 
-Result<Interface> PublishAt(Context& context, const Interface& interface, const PortSpec& port) {
-  TRY(ChangeWaysIn(context, interface.instance, [&](Context& within) {
-    return within.store.interfaces.Publish(interface.uuid, port, context.shares_ports);
-  }));
-  WakeHolder(context);
-  return context.store.interfaces.Find(interface.uuid);
-}
-
 }  // namespace
 
 Result<Interface> AddInterface(Context& context, const Caller& caller, const Instance& instance,
@@ -82,6 +74,7 @@ Result<Interface> FloatInterface(Context& context, const Interface& interface,
                                  const std::optional<Sources>& from) {
   // The original's request has no body, so one with sources is from a client that can name ports.
   if (interface.floating.empty() && from && !open_ports) return PortsAreMissing("ports");
+  if (open_ports) TRY(CheckMayChooseOpenPorts(context, interface, *open_ports));
   TRY(ChangeWaysIn(context, interface.instance, [&](Context& within) {
     return within.store.interfaces.Float(interface.uuid, open_ports, from);
   }));
@@ -96,22 +89,21 @@ Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
 }
 
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
-                                      const PortSpec& port,
-                                      const std::optional<std::string>& network) {
-  return PublishAt(context, TRY(InterfaceForPort(context, instance, network)), port);
-}
-
-Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
-                                       const InstancePortCreate& request) {
-  const PortSpec port = TRY(ToPortSpec(request, ""));
+                                      const InstancePortCreate& request) {
   const auto has_port = [&request](const Interface& interface) {
     return std::ranges::count(interface.published, request.port, &PublishedPort::port) > 0;
   };
   const auto present = std::ranges::find_if(instance.interfaces, has_port);
-  const Interface interface = present != instance.interfaces.end() && !request.network
+  const bool changes_sources = !request.from.is_null() && present != instance.interfaces.end();
+  const Interface interface = changes_sources && !request.network
                                   ? *present
                                   : TRY(InterfaceForPort(context, instance, request.network));
-  return PublishAt(context, interface, KeepOmitted(port, request, interface.published));
+  const PortSpec port = TRY(ReadPortChange(request, interface.published));
+  TRY(ChangeWaysIn(context, instance.uuid, [&](Context& within) {
+    return within.store.interfaces.Publish(interface.uuid, port, context.shares_ports);
+  }));
+  WakeHolder(context);
+  return context.store.interfaces.Find(interface.uuid);
 }
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,

@@ -26,15 +26,9 @@ Result<Interface> FloatInterface(Context& context, const Interface& interface,
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id);
 
-/// Returns the interface that has the port: the one in `network`, or else the first that can.
+/// Publishes a port, or changes its sources. Returns the interface that has it.
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
-                                      const PortSpec& port,
-                                      const std::optional<std::string>& network);
-
-/// Does the same, but a port that the instance has already keeps what the request omits.
-Result<Interface> RestrictInstancePort(Context& context, const Instance& instance,
-                                       const InstancePortCreate& request);
-
+                                      const InstancePortCreate& request);
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
                                    const std::string& text, Protocol protocol);
 

@@ -1,9 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/networks/network_edits.h"
 
+#include <algorithm>
+
 #include "node/control/networks/lans.h"
+#include "node/types/error.h"
 
 namespace sf::control {
+
+Result<void> CheckReachIsAllowed(const Context& context, const NamespaceId& owner,
+                                 const Reach& present, const Reach& wanted) {
+  if (wanted.empty()) return {};
+  const Reach allowed = TRY(context.store.namespaces.Find(owner)).reach;
+  for (const std::string& entry : wanted) {
+    const Reach one = {entry};
+    if (entry == kNoReach || std::ranges::count(present, entry) > 0 ||
+        Narrowed(one, allowed) == one)
+      continue;
+    return InField("reach", Fail(Code::kForbidden,
+                                 "reach has {}, which namespace {} may not reach in full; an "
+                                 "administrator can allow it with sf namespace reach",
+                                 ReachView(one).at(0).get<std::string>(), owner));
+  }
+  return {};
+}
 
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list) {
@@ -14,7 +34,9 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
   if (!network.provide_nat)
     return Fail(Code::kConflict, "network {} has no NAT, so its guests have no outside access",
                 network.uuid);
-  TRY(context.store.networks.SetReach(network.uuid, TRY(ParseReach(list))));
+  const Reach reach = TRY(ParseReach(list));
+  TRY(CheckReachIsAllowed(context, network.name_space, network.reach, reach));
+  TRY(context.store.networks.SetReach(network.uuid, reach));
   WakeAll(context);
   return context.store.networks.Find(network.uuid);
 }

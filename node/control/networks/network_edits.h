@@ -10,6 +10,10 @@
 
 namespace sf::control {
 
+/// Returns kForbidden if an entry that a network's reach gains exceeds the reach of `owner`.
+Result<void> CheckReachIsAllowed(const Context& context, const NamespaceId& owner,
+                                 const Reach& present, const Reach& wanted);
+
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list);
 

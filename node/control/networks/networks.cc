@@ -22,12 +22,6 @@ namespace {
 
 using nlohmann::json;
 
-/// If any of `found` fits, removes the others.
-template <class Fits>
-void Prefer(std::vector<Network>& found, const Fits& fits) {
-  if (std::ranges::any_of(found, fits)) std::erase_if(found, std::not_fn(fits));
-}
-
 /// Returns the words of a name as people see them, without odd spaces and invisible characters.
 std::vector<std::string> Appearance(std::string_view name) {
   return SplitWords(WithoutInvisibles(name));
@@ -274,7 +268,10 @@ Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const In
 Result<Network> CreateNetwork(Context& context, const Request& request) {
   const Network wanted = TRY(ParseNetworkRequest(request.body, request.caller));
   TRY(CheckMayChange(request.caller, wanted));
+  if (const auto named = CheckIsNoFormula(wanted.name, "name"); !named)
+    return InField("name", tl::unexpected(named.error()));
   TRY(CheckHasNoLookAlike(context, request, wanted));
+  TRY(CheckReachIsAllowed(context, wanted.name_space, {}, wanted.reach));
   TRY(WarnOfBridges(context, request, wanted));
   WarnIfSiteLacksIpv6(context, request, wanted);
   return MakeNetwork(context, wanted);
@@ -298,6 +295,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
   if (wanted.lan != network.lan || wanted.netblock != network.netblock ||
       wanted.any_address != network.any_address)
     TRY(CheckMayChange(request.caller, wanted));
+  TRY(CheckReachIsAllowed(context, network.name_space, network.reach, wanted.reach));
   ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;
   TRY(CheckMayReplace(change, request.body));

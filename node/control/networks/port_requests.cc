@@ -29,10 +29,11 @@ Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
   return {};
 }
 
-PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
-                     const std::vector<PublishedPort>& present) {
+Result<PortSpec> ReadPortChange(const PortCreate& request,
+                                const std::vector<PublishedPort>& present) {
+  PortSpec port = TRY(ToPortSpec(request, ""));
   const auto old = std::ranges::find(present, port.port, &PublishedPort::port);
-  if (old == present.end()) return port;
+  if (!port.from || old == present.end()) return port;
   port.to = request.to.value_or(old->to);
   port.protocol = request.protocol.value_or(old->protocol);
   port.is_public = port.is_public || old->is_public;

@@ -16,8 +16,9 @@ Result<PortSpec> ToPortSpec(const PortCreate& request, const std::string& where)
 Result<void> AddPortSpec(const PortCreate& request, const std::string& where,
                          std::vector<PortSpec>& ports);
 
-/// If `port` is among `present`, it keeps the fields that its `request` omits.
-PortSpec KeepOmitted(PortSpec port, const PortCreate& request,
-                     const std::vector<PublishedPort>& present);
+/// Reads the request for a single port. If it has `from`, and the port is among `present`, the port
+/// keeps the fields that the request omits.
+Result<PortSpec> ReadPortChange(const PortCreate& request,
+                                const std::vector<PublishedPort>& present);
 
 }  // namespace sf::control

@@ -6,8 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/control/groups/group_members.h"
 #include "node/model/network.h"
+#include "node/types/codec.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -123,18 +125,35 @@ Result<Interfaces> StoredWaysIn(const Context& context, const InstanceId& id) {
   return WithPortsOf(TRY(context.store.groups.Find(instance.member.group)), std::move(specs));
 }
 
-/// Warns if anybody reaches the target of the restricted `port` at another published port.
-void WarnOfOpenTwin(const PortSpec& port, const Interfaces& interfaces,
-                    std::vector<std::string>& warnings) {
-  for (const InterfaceSpec& nic : interfaces) {
-    for (const PortSpec& other : nic.published) {
-      if (IsRestricted(other.from) || !LetsIn({TargetOf(other)}, TargetOf(port))) continue;
-      WarnOnce(fmt::format("port {} admits only some sources, but anybody can reach port {} at the "
-                           "published port {}; limit that too, or remove it",
-                           port.port, port.to, other.port),
-               warnings);
+/// Two published ports that lead to the same port of the guest. The second one admits anybody.
+struct Twins {
+  PortSpec port;
+  PortSpec open;
+
+  bool HaveSameNumbers(const Twins& other) const {
+    return port.port == other.port.port && open.port == other.open.port;
+  }
+};
+
+std::vector<Twins> TwinsAmong(const Interfaces& interfaces) {
+  std::vector<PortSpec> ports;
+  for (const InterfaceSpec& nic : interfaces)
+    ports.insert(ports.end(), nic.published.begin(), nic.published.end());
+  std::vector<Twins> twins;
+  for (const PortSpec& port : ports) {
+    for (const PortSpec& other : ports) {
+      if (&other != &port && AdmitsAnybody(other.from) && LetsIn({TargetOf(other)}, TargetOf(port)))
+        twins.push_back({port, other});
     }
   }
+  return twins;
+}
+
+std::string BypassInWords(const Twins& twins) {
+  return fmt::format(
+      "port {} admits only some sources, but anybody can reach port {} at the published port {}; "
+      "limit both, or remove one",
+      twins.port.port, twins.port.to, twins.open.port);
 }
 
 }  // namespace
@@ -158,6 +177,13 @@ Result<void> CheckSourcesHold(const Interfaces& before, const Interfaces& after)
   for (const int port : BypassedPorts(after)) {
     if (!known.contains(port))
       return Fail(Code::kConflict, "after this change, {}", BypassInWords(port));
+  }
+  // Two open twins can only be limited one after the other, so that is allowed.
+  const std::vector<Twins> old = TwinsAmong(before);
+  for (const Twins& twins : TwinsAmong(after)) {
+    if (!AdmitsAnybody(twins.port.from) &&
+        std::ranges::none_of(old, std::bind_front(&Twins::HaveSameNumbers, twins)))
+      return Fail(Code::kConflict, "after this change, {}", BypassInWords(twins));
   }
   return {};
 }
@@ -191,15 +217,66 @@ Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const
   return {};
 }
 
+void InheritOpenPorts(const nlohmann::json& present, nlohmann::json& request, Inherit which) {
+  const auto interfaces_of = [](const nlohmann::json& member) {
+    return ReadAnswer<MemberCreate>(member).value_or(MemberCreate()).interfaces;
+  };
+  const auto now = interfaces_of(present);
+  const auto wanted = interfaces_of(request);
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    const InterfaceCreate open = i < now.size() ? now[i] : InterfaceCreate();
+    const bool is_omitted = open.floating && wanted[i].open_ports.is_null();
+    const bool is_same = open.floating && wanted[i].open_ports == open.open_ports;
+    if (!wanted[i].floating || is_same || (which == Inherit::kIfOmitted && !is_omitted)) continue;
+    request["network"][i].update({{"float", open.floating}, {"open_ports", open.open_ports}});
+  }
+}
+
+Result<void> PassOpenPortsToMembers(Context& context, const Group& before, const Group& after) {
+  const Interfaces old = RequestedBy(before);
+  const Interfaces wanted = RequestedBy(after);
+  for (std::size_t i = 0; i < std::min(old.size(), wanted.size()); ++i) {
+    const auto& ports = wanted[i].open_ports;
+    if (!old[i].floating || !ports || ports == old[i].open_ports) continue;
+    for (const Instance& member : TRY(context.store.instances.List({.group = after.uuid}))) {
+      if (IsEnding(member.state) || i >= member.interfaces.size()) continue;
+      const Interface& nic = member.interfaces[i];
+      if (nic.floating.empty()) continue;
+      TRY(ChangeWaysIn(context, member.uuid, [&](Context& within) {
+        return within.store.interfaces.Float(nic.uuid, ports, std::nullopt);
+      }));
+    }
+  }
+  return {};
+}
+
+Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& nic,
+                                     const AdmittedPorts& ports) {
+  const Instance instance = TRY(context.store.instances.Find(nic.instance));
+  if (instance.member.group.empty()) return {};
+  const Group group = TRY(context.store.groups.Find(instance.member.group));
+  const Interfaces requested = RequestedBy(group);
+  const auto position = static_cast<std::size_t>(nic.order);
+  if (position >= requested.size()) return {};
+  const auto& of_group = requested[position].open_ports;
+  if (!of_group || std::ranges::is_permutation(*of_group, ports)) return {};
+  return InField("ports",
+                 Fail(Code::kConflict,
+                      "instance {} gets its open ports from its group; to change them: sf "
+                      "group set {} -f NETWORK --ports PORTS",
+                      instance.spec.name, ReferenceTo(group.name_space.value, group.name)));
+}
+
 void WarnOfSources(const Context& context, const Interfaces& interfaces,
                    std::vector<std::string>& warnings) {
   for (const int port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);
   for (const InterfaceSpec& nic : interfaces) {
     WarnOfFloatingSources(context, nic.floating_from.value_or(Sources::All()), warnings);
-    for (const PortSpec& port : nic.published) {
+    for (const PortSpec& port : nic.published)
       WarnOfFloatingSources(context, port.from.value_or(Sources::All()), warnings);
-      if (IsRestricted(port.from)) WarnOfOpenTwin(port, interfaces, warnings);
-    }
+  }
+  for (const Twins& twins : TwinsAmong(interfaces)) {
+    if (!AdmitsAnybody(twins.port.from)) WarnOnce(BypassInWords(twins), warnings);
   }
 }
 

@@ -3,7 +3,9 @@
 // change, and not a state, so that an instance keeps what an earlier release allowed.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -18,8 +20,8 @@ namespace sf::control {
 Result<void> CheckNamesPorts(const std::vector<InterfaceSpec>& wanted);
 
 /// Refuses a list of sources that would not hold `after` a change, unless it did not hold `before`:
-/// kInvalid if its floating address has all ports open, and kConflict if a floating address that
-/// admits anybody bypasses it.
+/// kInvalid if its floating address has all ports open, and kConflict if a floating address or a
+/// published port that admits anybody bypasses it.
 Result<void> CheckSourcesHold(const std::vector<InterfaceSpec>& before,
                               const std::vector<InterfaceSpec>& after);
 
@@ -29,6 +31,22 @@ Result<void> ChangeWaysIn(Context& context, const InstanceId& instance,
 
 /// Makes both checks for a group, its request and its members. `before` is empty for a new group.
 Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const Group& after);
+
+enum class Inherit : std::uint8_t {
+  kIfOmitted,
+  kAlways,  ///< An undo opens nothing, so it also gets no floating address that is absent now.
+};
+
+/// Gives the floating addresses in a group's `request` for members the open ports that they have in
+/// the `present` one.
+void InheritOpenPorts(const nlohmann::json& present, nlohmann::json& request, Inherit which);
+
+/// If a group's request has changed its open ports, all members get the new ones at once.
+Result<void> PassOpenPortsToMembers(Context& context, const Group& before, const Group& after);
+
+/// Returns kConflict if `nic` is that of a member whose replacement would get other open ports.
+Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& nic,
+                                     const AdmittedPorts& ports);
 
 /// Warns of each list of sources that admits more clients than its owner may expect, or that
 /// another way into the same guest bypasses.

@@ -10,6 +10,7 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
 #include "node/store/instances/agent_operation_store.h"
+#include "node/store/instances/instance_names.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/stop_times.h"
 #include "node/store/networks/interface_store.h"
@@ -413,6 +414,8 @@ Result<void> GroupStore::SetComplete(const Group& group) {
 
 Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
+    // The namespace stays unlocked, so that jobs do not wait for each other or for a dry run.
+    TRY(CheckNameIsFree(session, group.name_space, as.name));
     const std::string agent_state(as.command_line.empty() ? "" : kAgentReady);
     const auto rows = TRY(LockReady(session, group, agent_state + "%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);

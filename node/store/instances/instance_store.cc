@@ -21,6 +21,7 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/codec.h"
 #include "node/types/tags.h"
 
 namespace sf::store {
@@ -270,6 +271,11 @@ Result<void> InstanceStore::RecordRequest(const Instance& is, const Instance& wa
           " version = version + 1{} WHERE uuid = ?",
           is.leased == wanted.leased ? "" : ", " + StopTimeAssignments()),
       spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, is.uuid));
+  if (spec.image_names.empty()) return {};  // The request names its images as before.
+  TRY(database_.Execute(
+      "UPDATE instances SET spec = JSON_SET(spec, '$.disks', JSON_EXTRACT(?, '$'),"
+      " '$.image_names', JSON_EXTRACT(?, '$')) WHERE uuid = ?",
+      ToApi(spec.disks).dump(), ToApi(spec.image_names).dump(), is.uuid));
   return {};
 }
 

@@ -66,6 +66,9 @@ struct Operation {
   bool can_wait = false;             ///< It takes ?wait=SECONDS: see node/api/waits.h.
   Latency latency = Latency::kQuick;
 
+  /// Whether it neither changes anything nor opens a way into a guest.
+  constexpr bool OnlyLooks() const { return method == kGet && access != Access::kControl; }
+
   /// A {ref} may be a name, so such a call is always scoped.
   constexpr bool TakesNamespace() const {
     return is_scoped || path.find("{ref}") != std::string_view::npos;

@@ -80,28 +80,27 @@ inline constexpr Endpoint<TakeRequest, InstanceView> kTakeMember = {
                 "the key: see GET /instances/{ref}/agentoperations.",
      .latency = Latency::kGuest}};
 
-inline constexpr Endpoint<PublishRequest, PortView> kPublishGroupPort = {
+inline constexpr Endpoint<PortCreate, PortView> kPublishGroupPort = {
     {.id = "publishGroupPort",
      .method = kPost,
      .path = "/groups/{ref}/ports",
      .summary =
-         "Publish a port of a group. New connections are balanced across its ready instances.",
-     .errors = {409}}};
+         "Publish a port of a group, as for an instance. New connections are balanced across "
+         "its ready instances.",
+     .errors = {403, 409}}};
 
-inline constexpr Endpoint<PublishRequest, PortView> kPublishPublicGroupPort = {
+inline constexpr Endpoint<PortCreate, PortView> kPublishPublicGroupPort = {
     {.id = "publishPublicGroupPort",
      .method = kPost,
      .path = "/groups/{ref}/public-ports",
-     .summary = "Publish a port of a group on each node's own address. 403 if it is not granted to "
-                "the namespace; 409 if the nodes do not offer it, or if it is already public.",
+     .summary = "An alias of POST /groups/{ref}/ports with public",
      .errors = {403, 409}}};
 
 inline constexpr Endpoint<PortCreate, PortView> kRestrictGroupPort = {
     {.id = "restrictGroupPort",
      .method = kPost,
      .path = "/groups/{ref}/restricted-ports",
-     .summary = "Publish a port of a group for some sources only, or change its sources. A "
-                "published port keeps the fields that the request omits.",
+     .summary = "An alias of POST /groups/{ref}/ports",
      .errors = {403, 409}}};
 
 inline constexpr Endpoint<UnpublishRequest, void> kUnpublishGroupPort = {

@@ -30,8 +30,8 @@ inline constexpr Endpoint<NewInstanceRequest, InstanceView> kCreateInstance = {
     {.id = "createInstance",
      .method = kPost,
      .path = "/instances",
-     .summary = "Create an instance. It is placed on a node, which then builds it. Names need not "
-                "be unique: send an Idempotency-Key header to retry the request safely.",
+     .summary = "Create an instance. It is placed on a node, which then builds it. Send an "
+                "Idempotency-Key header to retry the request safely.",
      .repeat = Repeat::kWithKey,
      .is_scoped = true,
      .errors = {404, 406, 409, 507},
@@ -72,7 +72,7 @@ inline constexpr Endpoint<TagChange, Tags> kChangeTags = {
      .method = kPost,
      .path = "/instances/{ref}/tags",
      .summary = "Add and remove tags in one step, and keep the others; returns all its tags. They "
-                "are the metadata entry tags.",
+                "are the metadata entry tags. 404 if it lacks a tag to remove.",
      .repeat = Repeat::kSafe,
      .errors = {409},
      .example = R"(["web", "lesson4"])"}};

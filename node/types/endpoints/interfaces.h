@@ -16,30 +16,29 @@ inline constexpr Endpoint<Empty, std::vector<InstancePortView>> kListInstancePor
      .path = "/instances/{ref}/ports",
      .summary = "List the published ports of an instance"}};
 
-inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishInstancePort = {
+inline constexpr Endpoint<InstancePortCreate, InstancePortView> kPublishInstancePort = {
     {.id = "publishInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/ports",
-     .summary = "Publish a port of an instance. It is reachable at the floating "
-                "gateway of its network, or at PUBLISH_ADDRESS if the cluster has one. 409 if the "
-                "port is already published.",
-     .errors = {406, 409}}};
+     .summary =
+         "Publish a port of an instance, at the floating gateway of its network, or at "
+         "PUBLISH_ADDRESS if the cluster has one. 409 if the port is taken. A public port "
+         "must be offered by the nodes (409), and granted to the namespace (403). With from, "
+         "a port that is already published keeps the fields that the request omits.",
+     .errors = {403, 406, 409}}};
 
-inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishPublicInstancePort = {
+inline constexpr Endpoint<InstancePortCreate, InstancePortView> kPublishPublicInstancePort = {
     {.id = "publishPublicInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/public-ports",
-     .summary =
-         "Publish a port of an instance on each node's own address. 403 if it is not granted to "
-         "the namespace; 409 if the nodes do not offer it, or if it is already public.",
+     .summary = "An alias of POST /instances/{ref}/ports with public",
      .errors = {403, 406, 409}}};
 
 inline constexpr Endpoint<InstancePortCreate, InstancePortView> kRestrictInstancePort = {
     {.id = "restrictInstancePort",
      .method = kPost,
      .path = "/instances/{ref}/restricted-ports",
-     .summary = "Publish a port of an instance for some sources only, or change its sources. A "
-                "published port keeps the fields that the request omits.",
+     .summary = "An alias of POST /instances/{ref}/ports",
      .errors = {403, 406, 409}}};
 
 inline constexpr Endpoint<UnpublishRequest, void> kUnpublishInstancePort = {

@@ -32,7 +32,8 @@ inline constexpr Endpoint<NamespaceCreate, NamespaceView> kCreateNamespace = {
      .method = kPost,
      .path = "/auth/namespaces",
      .summary = "Create a namespace, optionally with a key. If it already exists, it is returned "
-                "unchanged. A child starts with a limit of 0 for each resource in the budget.",
+                "unchanged, but a request with a key returns 409. A child starts with a limit of 0 "
+                "for each resource in the budget.",
      .access = Access::kParent,
      .errors = {403, 409, 507}}};
 
@@ -140,14 +141,14 @@ inline constexpr Endpoint<BudgetRequest, NamespaceView> kSetBudget = {
      .access = Access::kAdmin,
      .errors = {409, 507}}};
 
-inline constexpr Endpoint<NamedKeyRequest, std::string> kAddKey = {
+inline constexpr Endpoint<KeyCreate, std::string> kAddKey = {
     {.id = "addKey",
      .method = kPost,
      .path = "/auth/namespaces/{name}/keys",
      .summary = "Add or replace a key. Tokens of a replaced key become invalid. A read-only or "
                 "expiring key cannot create or delete keys, or change trust. However, an expiring "
                 "key may change the keys of children, which then expire no later than it does.",
-     .errors = {403},
+     .errors = {403, 409},
      .example = R"("deploy")"}};
 
 inline constexpr Endpoint<NamedKeyRequest, std::string> kReplaceKey = {

@@ -329,7 +329,7 @@ class Walls(NodeTest):
         twin = self.stranger.create("mine", self.empty)["uuid"]
         self.stranger.wait(twin, "created")
         self.assertIn("UUID", self.admin.refused(400, "GET", "/instances/mine"))
-        self.admin.refused(400, "DELETE", "/instances/mine")
+        self.admin.refused(404, "DELETE", "/instances/mine")
         for client, uuid in ((self.client, self.uuid), (self.stranger, twin)):
             named = {"namespace": client.namespace}
             self.assertEqual(uuid, self.admin.call("GET", "/instances/mine", named)["uuid"])

@@ -214,12 +214,12 @@ class Delegation(SfCommands, ThreeNodes):
         teacher = self.node.client(self.name, end["key"])
         teacher.call("POST", f"{self.space('bob')}/invitations", {"key_name": "new", "limits": {"cpus": 1}})
         teacher.call("POST", SPACES, {"namespace": f"{self.name}.cat", "key_name": "new", "key": "x"})
-        teacher.call("POST", f"{self.space('ann')}/keys", {"key_name": "long", "key": "x", "expires_in": 9000})
+        teacher.refused(403, "POST", f"{self.space('ann')}/keys", {"key_name": "long", "key": "x", "expires_in": 9000})
         teacher.call("PUT", f"{self.space('ann')}/keys/old", {"key": "y"})
-        for child, key in (("bob", "new"), ("cat", "new"), ("ann", "long"), ("ann", "old")):
+        for child, key in (("bob", "new"), ("cat", "new"), ("ann", "old")):
             self.assertEqual(end["expires_at"],
                              teacher.call("GET", self.space(child))["lesser_keys"][key]["expires_at"])
-        short = teacher.call("POST", f"{self.space('ann')}/invitations", {"expires_in": 60})
+        short = teacher.call("POST", f"{self.space('ann')}/invitations", {"key_name": "short", "expires_in": 60})
         self.assertLess(short["expires_at"], end["expires_at"])
         teacher.refused(403, "POST", f"{own}/invitations")
         teacher.refused(403, "DELETE", f"{own}/keys/k")
@@ -257,17 +257,16 @@ class Delegation(SfCommands, ThreeNodes):
             self.assertNotIn(ann.namespace, bob.request("GET", path).text)
         for method, path in (("DELETE", paths[0]), ("POST", f"{paths[0]}/unshare"), ("DELETE", paths[3]),
                              ("PUT", f"{paths[1]}/metadata/a")):
-            ann.refused(404, method, path, {"value": 1})
+            ann.refused(404, method, path, {"value": 1} if method == "PUT" else None)
         self.sf("image", "unshare", "lab")
         self.assertEqual({404}, statuses(bob))
 
-    def test_a_parent_is_warned_of_a_childs_image_with_the_same_name(self) -> None:
+    def test_a_parent_does_not_get_a_childs_image_with_the_same_name(self) -> None:
         ann = self.invite("ann")
         self.add_image(self.client, "lab", "16M")
         self.add_image(ann, "lab", "24M")
-        self.warns(f"lab refers to sf://label/{ann.namespace}/lab here, not to sf://label/{self.name}/lab",
-                   "instance", "create", "client", "lab", "--namespace", ann.namespace,
-                   HOME=self.enterContext(tempfile.TemporaryDirectory()))
+        refusal = self.fails(REFUSED, *"instance create client 1 128 -d lab --namespace".split(), ann.namespace)
+        self.assertRegex(refusal, f"sf://label/{ann.namespace}/lab .* but sf://label/{self.name}/lab in yours")
 
     def test_a_parents_rebuild_finds_the_image_that_the_child_would_find(self) -> None:
         ann, friend = self.invite("ann"), self.make_namespace(f"{self.name}-friend")

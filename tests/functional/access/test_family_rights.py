@@ -125,8 +125,9 @@ class FamilyRights(EveryRoute):
                     self.assertIn("not found", self.refusal(404, self.ask(client, route, path)))
                 elif route[:2] in SCOPED:
                     # A request with the blob or upload of others may fail for that, so its example is sent, too.
+                    name = {"name": "file"} if route.path == "/upload" else {}
                     for answer in (self.ask_in(client, self.owner.namespace, route, path),
-                                   self.ask(client, route, path, namespace=self.owner.namespace, name="file")):
+                                   self.ask(client, route, path, namespace=self.owner.namespace, **name)):
                         self.assertIn(answer.status, (401, 404), answer)
                 elif route.method == "GET" and route.path in LISTS:
                     self.assert_shows_nothing(client.request("GET", f"{path}?children=true"))

@@ -116,6 +116,9 @@ class EveryRoute(ThreeNodes):
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {
                 "network": {"network_uuid": self.objects["/networks/{ref}"]}},
+            ("POST", "/instances/{ref}/tags"): {"remove": []},
+            ("POST", "/instances/{ref}/ports"): {"network": None},
+            ("POST", "/instances/{ref}/public-ports"): {"network": None},
             ("POST", "/instances/{ref}/restricted-ports"): {"network": None, "from": ["203.0.113.0/24"]},
             ("POST", "/artifacts/upload/{name}"): {
                 "upload_uuid": self.objects["to be published"]},

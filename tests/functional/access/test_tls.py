@@ -298,7 +298,8 @@ class Https(ThreeNodes):
         self.assertEqual([own, own], [self.shown(node), self.shown(node, node.name)])
         host = f"cloud.test:{self.port}"
         self.assertIsNone(node.client().request("GET", "/client", headers={"Host": host}).json["public_key"])
-        wait_for(lambda: self.admin.call("POST", "/auth/namespaces/named/invitations", {"key_name": "k"})["public_url"],
+        again = {"key_name": "k", "replace": True}
+        wait_for(lambda: self.admin.call("POST", "/auth/namespaces/probe/invitations", again)["public_url"],
                  20, "another node knows the name")
         made = json.loads(self.sf("--json", "--cacert", str(self.authority.file), "namespace", "invite", "named").stdout)
         self.assertTrue(made["link"].startswith(f"https://{host}/ui#"), made)

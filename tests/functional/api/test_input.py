@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No input is dropped silently: it has its effect, or is refused, or a warning says that it has none."""
+"""No input is dropped silently: it has its effect, or is refused. Only a read may warn instead."""
 
 import concurrent.futures
 import http.server
@@ -14,7 +14,7 @@ from support import openapi
 from releases import test_released
 from support.case import user_data
 from support.client import SSH_KEY
-from support.sf_program import USAGE, SfTest
+from support.sf_program import REFUSED, USAGE, SfTest
 
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 NONSENSE = [[]]  # No field can have this value.
@@ -33,7 +33,7 @@ ELSEWHERE = {
     "test_image_names": ("image delete --yes",),
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes",
                           "namespace delete-key --yes"),
-    "test_newcomers": ("instance create --yes",),
+    "it asks nothing": ("instance create --yes",),
     "test_restrictions": ("instance float --from",),
     "test_tags": ("instance delete --yes",),
     "test_retiring": ("node delete --yes",),
@@ -41,6 +41,20 @@ ELSEWHERE = {
     "test_agent": ("instance upload --mode",),
     "test_sf": ("node cpuhogs --ignore", "node cpuhogs --threshold"),
 }
+
+
+def with_unknown_field(value, where=""):
+    """Yields, for each object in `value`, the name of an unknown field there, and a copy of `value` that has it."""
+    if isinstance(value, list):
+        for index, entry in enumerate(value):
+            for field, spoiled in with_unknown_field(entry, f"{where}[{index}]"):
+                yield field, [*value[:index], spoiled, *value[index + 1:]]
+    elif isinstance(value, dict) and not where.endswith(("metadata", "value")):  # These take any field.
+        prefix = f"{where}." if where else ""
+        yield f"{prefix}colour", {**value, "colour": "red"}
+        for name, entry in value.items():
+            for field, spoiled in with_unknown_field(entry, prefix + name):
+                yield field, {**value, name: spoiled}
 
 
 class Recorder(http.server.BaseHTTPRequestHandler):
@@ -80,6 +94,10 @@ class Input(SfTest):
             example = description.body(route)
             if isinstance(example, dict) and "confirm" in example:
                 example = {**example, "namespace": self.client.namespace}
+            if route.path.endswith("/invitations"):
+                example = {**example, "key_name": "laptop"}
+            if route.method == "POST" and re.fullmatch("/instances/.*ports", route.path):
+                example = {**example, "network": None}
             for field, body in self.spoiled(description, description.takes(route), example):
                 with self.subTest(f"{route.method} {route.path} {field}"):
                     answer = self.admin.request(route.method, openapi.fill(route.path, objects), body)
@@ -113,23 +131,60 @@ class Input(SfTest):
                     silent.append(" ".join((*verb, flag)))
         self.assertCountEqual([flag for flags in ELSEWHERE.values() for flag in flags], silent)
 
-    def test_other_spellings_take_effect_and_unknown_fields_are_named(self):
-        answer = self.client.request("POST", "/instances", {
-            **BLANK, "name": "dry", "dry-run": True, "networks": [], "disk": [{"size": 1, 'a"\r\nb': 1}]})
-        self.client.refused(404, "GET", "/instances/dry")
-        self.assertEqual(["unknown field disk.a???b is ignored",
-                          "unknown field networks is ignored; did you mean network?"],
-                         re.findall('299 shakenfist "(.*?)"', answer.headers["Warning"]))
-        path = f"/auth/namespaces/{self.client.namespace}"
-        self.client.call("POST", f"{path}/keys", {"key_name": "look", "key": "x", "readonly": True})
-        self.assertTrue(self.client.call("GET", path)["lesser_keys"]["look"]["read_only"])
+    def test_each_change_refuses_an_unknown_field_and_changes_nothing(self):
+        def state():
+            tables = "namespaces namespace_keys namespace_limits namespace_budgets namespace_trust networks" \
+                     " dns_records interfaces instance_groups uploads apply_locks"
+            return [self.bed.sql(self.node.database, statement) for statement in (
+                f"CHECKSUM TABLE {', '.join(tables.split())}",
+                "SELECT uuid, state, power_wanted, delete_at, metadata FROM instances ORDER BY uuid",
+                "SELECT uuid, state, shared, max_versions, metadata FROM artifacts ORDER BY uuid",
+                "SELECT name, state, drained, metadata FROM nodes ORDER BY name")]
+
+        description = openapi.Description(self.admin.call("GET", "/openapi.json"))
+        owner = self.new_namespace()
+        objects = openapi.one_of_everything(owner, self.empty, self.node.name, "system",
+                                            lambda statement: self.bed.sql(self.node.database, statement))
+        changes = [route for route in description.routes if route.method != "GET"]
+        before = state()
+        for route in changes:
+            path, example = openapi.fill(route.path, objects), description.body(route)
+            if isinstance(example, dict) and "confirm" in example:
+                example = {**example, "namespace": owner.namespace}
+            requests = [(f"{path}?colour=red", example, "colour")]
+            if not isinstance(example, bytes):
+                requests += [(path, body, field) for field, body in with_unknown_field(example or {})]
+            for target, body, field in requests:
+                with self.subTest(f"{route.method} {target} {field}"):
+                    answer = self.admin.request(route.method, target, body)
+                    self.assertEqual((400, field), (answer.status, answer.json.get("field")), answer)
+        self.assertEqual(before, state())
+        self.assertGreater(len(changes), 100)
+
+    def test_an_unknown_field_gets_advice(self):
+        box = {"name": "box", **BLANK}
+        for path, body, text in (
+                ("/networks", {"name": "a", "netblock": "auto", "isolate": True}, "did you mean isolated?"),
+                ("/instances", {**box, "delete_afer": 60}, "did you mean delete_after?"),
+                ("/instances", {**box, "dry-run": True}, "did you mean dry_run?"),
+                ("/instances", {**box, "tags": ["x"]}, "use metadata.tags"),
+                ("/instances?namespace=other", box, "namespace must be in the request body"),
+                ("/groups?wait=60", {"name": "a", "instance": BLANK}, "cannot wait"),
+                ("/groups", {"name": "a", "instance": {**BLANK, "disk": [{"size": 1, "buss": "usb"}]}},
+                 "instance.disk[0].buss is not a known field; did you mean bus?"),
+                (f"/auth/namespaces/{self.client.namespace}/keys", {"key_name": "a", "key": "x", "readonly": True},
+                 "did you mean read_only?")):
+            self.assertIn(text, self.client.refused(400, "POST", path, body))
+        self.client.call("POST", "/instances", {**box, "dry_run": True, "colour": None, "metadata": {"colour": "red"}})
+        self.assertEqual('299 shakenfist "a???b is not a known field"',
+                         self.client.request("GET", "/instances", {'a"\r\nb': 1}).warning)
+        self.assertIn("did you mean bus?", self.fails(REFUSED, "instance", "create", "a", "1", "128", "-D", "buss=usb"))
 
     def test_sf_warns_at_once(self):
-        done = self.run_sf("--async", "continue", "instance", "create", "warned", "1", "128", "-D", "size=1,buss=usb",
+        done = self.run_sf("--async", "continue", "instance", "create", "warned", "1", "128", "-D", "size=1",
                            "-U", user_data("packages: [git]\n"), "-I", SSH_KEY)
         self.assertEqual(0, done.returncode, done)
-        for text in ("did you mean bus", "cloud-init ignores it"):
-            self.assertRegex(done.stderr, f"sf: warning: .*{text}")
+        self.assertRegex(done.stderr, "sf: warning: .*cloud-init ignores it")
 
     def test_sf_suggests_the_word_for_that_of_another_tool(self):
         for typed, meant in (("instance exec a ls", "execute"), ("images list", "image"),

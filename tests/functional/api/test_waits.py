@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 import time
 
 from support import disk_images
@@ -40,13 +41,13 @@ class Waits(ThreeNodes):
         return pending
 
     def test_an_instance_is_created_and_deleted_with_one_request_each(self) -> None:
-        pending = self.begin("POST", "/instances", {**self.wanted, "password": True, "colour": "red"})
+        pending = self.begin("POST", "/instances", {**self.wanted, "password": True, "cpus": os.cpu_count() + 1})
         self.download.release()
         made = pending.response()
         self.assertEqual(("created", "on"), (made.json["state"], made.json["power_state"]))
         self.assertTrue(made.json["password"])
-        self.assertEqual(['299 shakenfist "unknown field colour is ignored"'],
-                         made.headers.get_all("Warning"))
+        warning, = made.headers.get_all("Warning")
+        self.assertIn("so it may be slow", warning)
         path = f"/instances/{made.json['uuid']}"
         shown = self.client.request("GET", f"{path}?deleted=false&wait=600")
         self.assertEqual((200, ""), (shown.status, shown.warning))

@@ -53,10 +53,10 @@ class Namespaces(SfTest):
     def test_a_second_invitation_keeps_the_rights_of_its_key(self) -> None:
         name = self.new_namespace().namespace
         self.invite(name, "--keyname", "guest", "--read-only")
-        again = self.invite(name, "--keyname", "guest")
+        again = self.invite(name, "--keyname", "guest", "--replace")
         self.assertEqual(403, self.node.client(name, again["key"]).request("POST", "/upload").status)
         self.assertTrue(again["link"].endswith(f"/{name}/{again['key']}"))
-        self.assertFalse(self.invite(name, "--keyname", "guest", "--read-only=false")["read_only"])
+        self.assertFalse(self.invite(name, "--keyname", "guest", "--replace", "--read-only=false")["read_only"])
 
     def test_an_invitation_makes_all_or_nothing(self) -> None:
         name = f"ann-{uuid.uuid4().hex[:6]}"

@@ -54,8 +54,8 @@ class NewerClient(ThreeNodes):
                                      ({"expiry": soon * 1000}, "expiry", "ten years"),
                                      ({"expiry": "tomorrow"}, "expiry", "not a number"),
                                      ({"expiry": soon, "expires_in": 5}, "expiry", "cannot be combined"),
-                                     ({"expires_at": soon}, "expires_at", "use expires_in"),
-                                     ({"expiresIn": 5}, "expiresIn", "use expires_in"),
+                                     ({"expires_at": soon}, "expires_at", "did you mean expires_in?"),
+                                     ({"expiresIn": 5}, "expiresIn", "did you mean expires_in?"),
                                      ({"scopes": ["instance.read"]}, "scopes", "read_only"),
                                      ({"scopes": []}, "scopes", "read_only")):
             with self.subTest(fields):

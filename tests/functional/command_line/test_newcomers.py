@@ -77,14 +77,11 @@ class Newcomers(SfTest):
         shown = self.typed("instance", "create", "one", "--memory", "128", "--disk", f"2G@{self.empty}")[1]
         self.assertRegex(shown, r"(?s)\A(?!.*hint).*Disk: +2 GB.*sf ssh one")
 
-    def test_a_terminal_is_asked_before_a_name_is_used_twice(self) -> None:
+    def test_a_name_is_not_used_twice(self) -> None:
         create = ("instance", "create", "big", "1", "128", "-d", "1")
         self.sf(*create)
-        status, shown = self.typed(*create, keys="n\n")
-        self.assertRegex(f"{status} {shown}", rf"(?s)\A{REFUSED} .*sf instance rebuild big.*nothing was changed")
-        self.assertRegex(self.typed(*create, "--yes")[1], r"(?s)UUID: +(\S+).*To log in: sf instance console \1\s")
-        self.sf(*create)
-        self.assertEqual(3, len(self.client.call("GET", "/instances")))
+        self.assertIn("big already exists", self.fails(REFUSED, *create))
+        self.assertEqual(REFUSED, self.typed(*create, "--yes")[0])
 
     def test_instances_are_listed_by_name_and_tag(self) -> None:
         for name, metadata in (("a", {"tags": ["web", "größe 1"]}), ("b", {"tags": ["web"]}), ("c", {})):

@@ -144,8 +144,8 @@ class NoSurprises(SfTest):
         self.assertIn("its image needs", self.fails(REFUSED, "group", "roll", "web"))
         self.assertEqual("created", self.client.show(before)["state"])
         self.sf("image", "add", "large", self.file("large qcow2"))
-        self.assertIn("the group cannot create members: disk vda is 1 GB",
-                      self.warning("--async", "continue", "group", "set", "web", "--image", "large"))
+        self.assertIn("disk vda is 1 GB", self.fails(REFUSED, "group", "set", "web", "--image", "large"))
+        self.assertEqual(member["disk"], self.client.call("GET", "/groups/web")["instance"]["disk"])
 
     def test_a_rebuild_keeps_the_disks_whose_snapshot_has_just_failed(self):
         box = self.box()
@@ -190,8 +190,8 @@ class NoSurprises(SfTest):
         self.assertIn(f"data refers to sf://label/{self.own}/data; to use this label, specify sf://label/system/data",
                       self.warning("instance", "snapshot", box, "--label", "data", client=self.admin))
         for word in ("data", "label:data"):
-            self.assertIn("not to sf://label/system/data",
-                          self.question("instance", "rebuild", box, word, client=self.admin))
+            self.assertIn("but sf://label/system/data in yours",
+                          self.fails(REFUSED, "instance", "rebuild", box, word, client=self.admin))
 
     def test_a_snapshot_returns_to_its_disk_and_not_into_the_cd_drive(self):
         self.sf("image", "add", "cd", cd := self.file())
@@ -224,7 +224,10 @@ class NoSurprises(SfTest):
         self.sf("image", "add", "prod", file)
         self.box(disk=[{"base": "test"}])
         answer = self.client.insist("PUT", "/instances/box", {"name": "box", **BLANK, "disk": [{"base": "prod"}]})
-        self.assertIn(f"a rebuild will still use sf://label/{self.own}/test", answer.warning)
+        self.assertEqual(("in_place", False), (answer.json["verdict"], answer.json["loses_disks"]))
+        self.sf("image", "add", "prod", newer := self.file())
+        self.sf("instance", "rebuild", "box")
+        self.assert_box_has(newer)
 
         self.sf("image", "add", self.own, file, client=self.admin)
         self.sf("image", "share", self.own, client=self.admin)
@@ -277,9 +280,9 @@ class NoSurprises(SfTest):
         lasting = self.client.insist("PUT", "/instances/box", {**box, "delete_after": 0})
         self.assertEqual("in_place", lasting.json.get("verdict"), lasting)
         self.assertIsNone(self.client.show("box")["delete_at"])
-        leased = self.client.insist("PUT", "/instances/box", {**box, "lease": True})
-        self.assertTrue(leased.json["loses_disks"])
-        self.assertIn("renewing its lease", leased.warning)
+        self.assertIn("unless it is renewed", self.client.refused(409, "PUT", "/instances/box", {**box, "lease": True}))
+        leased = self.client.insist("PUT", "/instances/box", {**box, "lease": True, "replace": True})
+        self.assertEqual(("in_place", True), (leased.json["verdict"], leased.json["loses_disks"]))
         self.assertIn("8 has no unit, assuming seconds",
                       self.apply("--dry-run", instances=[{"name": "x", **BLANK, "delete_after": 8}]).stderr)
 
@@ -289,8 +292,6 @@ class NoSurprises(SfTest):
         self.sf("instance", "rebuild", "box")
         box = {"name": "box", **BLANK, "delete_after": 86400, "metadata": {"a": "1"}}
         self.assertIn("box will be deleted at", self.apply("--dry-run", "--adopt", instances=[box]).stderr)
-        replaced = self.client.insist("PUT", "/instances/box", {**box, "lease": True, "memory": 96, "replace": True})
-        self.assertIn("renewing its lease", replaced.warning)
 
     def test_image_changes_only_the_image_and_other_flags_say_what_goes(self):
         self.sf("image", "add", "golden", self.file())

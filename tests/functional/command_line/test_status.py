@@ -52,8 +52,8 @@ class Status(SfTest):
         ann = self.new_namespace()
         uuid = ann.wait(ann.create("box")["uuid"], "created")["uuid"]
         self.as_admin("namespace", "limit", ann.namespace, "--cpus", "4")
-        self.sf("namespace", "add-key", ann.namespace, "second", "x", client=ann)
-        self.sf("instance", "delete", "box", client=ann, SHAKENFIST_KEY="x")
+        self.sf("namespace", "add-key", ann.namespace, "second", "a second secret", client=ann)
+        self.sf("instance", "delete", "box", client=ann, SHAKENFIST_KEY="a second secret")
         # The cluster itself would delete the row an hour later.
         self.bed.sql(self.node.database, f"DELETE FROM instances WHERE uuid = '{uuid}'")
         by = {event["message"].partition(":")[0]: event["by"] for event in self.events(client=ann)}

@@ -46,7 +46,7 @@ class Tags(SfTest):
         self.sf("instance", "create", "web", *BLANK, "--tag", "a", "--tag", "Zoë's lab\r", "--tag", "a", "-m", "k=v")
         web = self.client.show("web")["uuid"]
         self.assertEqual("a\nZoë's lab\nb\nc\n", self.sf("instance", "tag", "web", "b", "c", "a"))
-        self.assertEqual("b\nc\n", self.sf("instance", "untag", "web", "a", "Zoë's lab", "absent"))
+        self.assertEqual("b\nc\n", self.sf("instance", "untag", "web", "a", "Zoë's lab"))
         self.assertIn("comma", self.fails(USAGE, "instance", "tag", "web", "d,e"))
         self.fails(USAGE, "instance", "tag", "web", "")
         self.fails(USAGE, "instance", "create", "other", *BLANK, "--tag", "")
@@ -71,7 +71,9 @@ class Tags(SfTest):
             self.assertIn(self.client.request("POST", f"/instances/{old}/tags", {"add": ["x"]}).status, (406, 409))
 
     def test_blanks_around_a_stored_tag_do_not_count(self) -> None:
-        self.create("odd", " s ", "")
+        self.bed.sql(self.node.database, f"""UPDATE instances SET metadata = '{{"tags": [" s ", ""]}}'
+                                             WHERE uuid = '{self.create("odd", "old")}'""")
+        self.sf("instance", "set-metadata", "odd", "k", "v")  # The node then reads the row again.
         for tag, listed in (("s\r", 1), (" s ", 1), ("", 0)):
             self.assertEqual(listed, self.sf("instance", "list", "--tag", tag).count("odd"), repr(tag))
         self.assertEqual("", self.sf("instance", "untag", "odd", "s", ""))
@@ -91,8 +93,10 @@ class Tags(SfTest):
     def test_a_selection_covers_one_namespace_and_skips_members(self) -> None:
         ann, stranger = self.invite("ann"), self.new_namespace()
         for name, tag, client in (("a", "lesson4", None), ("b", "lesson4", None), ("longer", "lesson40", None),
-                                  ("blank", "", None), ("hers", "lesson4", ann), ("his", "lesson4", stranger)):
+                                  ("blank", "old", None), ("hers", "lesson4", ann), ("his", "lesson4", stranger)):
             self.create(name, tag, client=client)
+        self.bed.sql(self.node.database, """UPDATE instances SET metadata = '{"tags": [""]}', version = version + 1
+                                            WHERE name = 'blank'""")
         self.client.call("POST", "/groups", {"name": "web", "keep": 1, "instance": {
             "cpus": 1, "memory": 64, "disk": [{"size": 1}], "metadata": {"tags": ["lesson4"]}}})
         wait_for(lambda: self.client.call("GET", "/groups/web")["complete"], 60, "the group has its member")

@@ -152,7 +152,7 @@ class Agent(ThreeNodes):
         fetched = self.ended(self.ask("get", path="/tmp/f"))["results"]["0"]
         self.assertEqual((len(data), "/tmp/f"), (fetched["size"], fetched["path"]))
         self.assertEqual(data, self.blob(fetched["content_blob"]))
-        for text, mode in (("0644", 0o644), ("755", 0o755), ("33188", 0o100644)):
+        for text, mode in (("0644", 0o644), ("755", 0o755), ("2750", 0o2750), ("33188", 0o100644)):
             put = self.ended(self.ask("put", blob_uuid=blob, path="/tmp/f", mode=text))
             self.assertEqual(mode, put["commands"][1]["mode"])
         self.admin.call("PUT", "/auth/namespaces/team/limits", {"disk": 0})

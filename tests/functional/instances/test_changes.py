@@ -188,10 +188,9 @@ class Changes(ThreeNodes):
     def test_an_answer_that_is_sent_back_does_not_cost_the_disks(self):
         self.client.call("POST", "/networks", FRONT)
         shown = {**self.create({**BOX, "network": [{"network_uuid": "front"}]}), "replace": True}
-        self.assertEqual((400, "invalid", "disk_spec"), self.refusal(self.put(shown)))
-        shown["disk"] = shown["disk_spec"]
-        self.assertEqual((400, "invalid", "interfaces"), self.refusal(self.put(shown)))
-        self.assertEqual(("unchanged", []), self.verdict({**shown, "network": shown["interfaces"]}))
+        self.assertEqual((400, "invalid"), self.refusal(self.put(shown))[:2])
+        for field in ("disk_spec", "interfaces"):
+            self.assertIn("is a response field", self.put({**BOX, "replace": True, field: shown[field]}).error)
 
     def test_a_mistyped_address_is_called_so(self):
         self.client.call("POST", "/networks", FRONT)
@@ -272,7 +271,7 @@ class Changes(ThreeNodes):
                                    ("DELETE", "/instances/box", {"dry_run": True}),
                                    ("POST", "/networks", {**FRONT, "dryRun": True})):
             with self.subTest(path):
-                self.assertEqual((400, "invalid", "dry_run"), self.refusal(self.client.request(method, path, body)))
+                self.assertRegex(self.client.refused(400, method, path, body), "(?i)^dry[-_]?run ")
         now = self.client.show("box")
         self.assertEqual((box["uuid"], "created", {}), (now["uuid"], now["state"], now["metadata"]))
         self.assertEqual([], self.client.call("GET", "/networks"))

@@ -169,8 +169,8 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.snapshot()
         path = f"/named-snapshots/{self.listed()[0]['artifact_uuid']}/clone?wait=120"
         self.assertEqual("created", self.client.call("POST", path, {"name": "copy"})["state"])
-        answer = self.client.request("POST", "/instances/box/named-snapshots?wait=1", {"name": "more"})
-        self.assertIn("cannot wait", answer.warning)
+        self.assertIn("cannot wait",
+                      self.client.refused(400, "POST", "/instances/box/named-snapshots?wait=1", {"name": "more"}))
 
     def test_an_empty_name_and_a_guest_that_is_off_are_named(self):
         self.snapshot()

@@ -295,7 +295,7 @@ class Groups(GroupNodes, SfTest):
         for status, text, fields in (
                 (400, "image is missing", {"instance": {}}),
                 (400, "ready must be created, agent or tcp/PORT", {"ready": "tcp/0", "instance": member}),
-                (400, "placed_on is not supported for groups", {"instance": {**member, "placed_on": "x"}}),
+                (400, "instance.placed_on is not a known field", {"instance": {**member, "placed_on": "x"}}),
                 (400, "only a group of one", {"keep": 2, "instance": {
                     **member, "network": [{"network_uuid": "herd", "address": "10.14.0.9"}]}}),
                 (400, "name must be", {"name": "a b", "instance": member}),

@@ -93,21 +93,21 @@ class Inline(SfCommands, TestCase):
 
     def test_wrong_requests_are_refused_at_once(self) -> None:
         path = f"/instances/{self.box}/agent"
-        file, command = {"path": str(self.files / "file"), "mode": 420}, {"command_line": "true"}
+        file, command = {"path": str(self.files / "file"), "mode": "644"}, {"command_line": "true"}
         for status, action, body, cause in (
                 (413, "write", {**file, "content": encoded(bytes(LIMIT + 1))}, "content is larger than 64 KiB"),
                 (413, "run", {**command, "stdin": encoded(bytes(LIMIT + 1))}, "stdin is larger than 64 KiB"),
                 (400, "write", {**file, "content": "plain text!"}, "content is not valid base64"),
-                (400, "write", {**file, "content": "", "mode": 644}, 'write "0644"'),
-                (400, "write", {**file, "content": "", "mode": "bad"}, "mode must be a number"),
+                (400, "write", {**file, "content": "", "mode": 400}, "mode must be a string"),
+                (400, "write", {**file, "content": "", "mode": "999"}, "mode must be octal"),
+                (400, "write", {**file, "content": "", "mode": "bad"}, "mode must be octal"),
                 (400, "write", file, "content"), (400, "run", {**command, "timeout": 0}, "timeout")):
             self.assertIn(cause, self.client.refused(status, "POST", f"{path}/{action}", body))
         self.assertIn("AGENT_DEADLINE of 3600 s", self.ask("run", **command, timeout=3601)["error_message"])
 
-    def test_the_released_execute_warns_of_the_new_fields(self) -> None:
-        answer = self.client.request("POST", f"/instances/{self.box}/agent/execute",
-                                     {"command_line": "true", "timeout": 1})
-        self.assertIn("timeout", answer.warning)
+    def test_execute_refuses_the_fields_of_run(self) -> None:
+        self.assertIn("timeout", self.client.refused(400, "POST", f"/instances/{self.box}/agent/execute",
+                                                     {"command_line": "true", "timeout": 1}))
 
     def test_sf_keeps_the_mode_of_a_file(self) -> None:
         for size, mode in ((0, 0o600), (14, 0o750), (LIMIT + 1, 0o600)):
@@ -203,12 +203,11 @@ class Inline(SfCommands, TestCase):
         self.result("execute", command_line="true")
         self.assertEqual(0o740, target.stat().st_mode & 0o777)
 
-    def test_usual_octal_modes_need_no_zero_in_a_write(self) -> None:
+    def test_up_to_four_digits_are_an_octal_mode(self) -> None:
         path = self.files / "file"
-        for digits, mode in (("400", 0o400), ("440", 0o440), ("444", 0o444), ("500", 0o500), ("420", 420)):
-            answer = self.client.request("POST", f"/instances/{self.box}/agent/write?wait=100",
-                                         {"path": str(path), "content": "", "mode": digits})
-            self.assertEqual((mode, digits == "420"), (path.stat().st_mode & 0o777, "Warning" in answer.headers))
+        for digits, mode in (("400", 0o400), ("420", 0o420), ("2750", 0o2750), ("0644", 0o644), ("60", 0o60)):
+            self.ask("write", path=str(path), content="", mode=digits)
+            self.assertEqual(mode, path.stat().st_mode & 0o7777, digits)
 
     def test_sf_uploads_a_pipe(self) -> None:
         target = self.files / "piped"

@@ -225,6 +225,19 @@ def bypasses_sources(call):
                                     or call.is_("POST /groups/{}"))
 
 
+def exceeds_reach(call):
+    """Of the lists of the steps, only `internet` includes entries of another one."""
+    allowed = call.world["auth/namespaces"][call.owner]["reach"]
+    return call.is_("PUT /networks/{}/reach") and allowed is not None and any(
+        entry not in allowed and not (entry == "example.com" and "internet" in allowed)
+        for entry in call.body["reach"] or [])
+
+
+def has_ports_of_group(call):
+    group = call.world["groups"].get((call.instance or {}).get("group_uuid"))
+    return call.verb == "float" and group and any(nic.get("open_ports") for nic in group["instance"]["network"])
+
+
 # Each entry has a cause, the statuses that it allows, and a function that tells whether a call has that cause.
 CAUSES = (
     ("its object is gone", (404,), lambda call: call.key and call.kind in call.world and not call.target),
@@ -264,6 +277,8 @@ CAUSES = (
     ("its sources need ports", (400,), lambda call: call.verb == "float" and call.body["ports"] == "all"
      and (call.body["from"] or (call.target or {}).get("from") or "all") != "all"),
     ("a floating address would bypass a list", (409,), bypasses_sources),
+    ("its group decides the open ports", (409,), has_ports_of_group),
+    ("its reach exceeds that of the namespace", (403,), exceeds_reach),
     ("the key does not exist", (404,), key_is_missing),
     ("no member is ready", (503,), no_member_can_be_taken),
     ("the group has no earlier request", (409,), lambda call: call.verb == "undo"),

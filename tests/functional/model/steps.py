@@ -74,7 +74,8 @@ class AllSteps(GroupSteps):
         else:
             one = self.world[kind].get(self.owner) or self.world[kind].get(self.nodes[0].name) or self.pick(kind)
         path, value = f"/{kind}/{one['uuid']}", f"{self.position} of {self.owner}"
-        (self.admin if kind == "nodes" else self.must)(line.format(path, key), key=key, value=value)
+        body = {"POST": {"key": key, "value": value}, "PUT": {"value": value}, "DELETE": {}}[line.split()[0]]
+        (self.admin if kind == "nodes" else self.must)(line.format(path, key), **body)
         metadata = {**one["metadata"], key: value}
         if line.startswith("DELETE"):
             del metadata[key]
@@ -145,7 +146,9 @@ class AllSteps(GroupSteps):
     @step("POST /instances/{ref}/tags", add=one_of([], ["a"], ["a", "b"]), remove=one_of([], ["a"]))
     def tag(self, add, remove):
         one = self.pick("instances")
-        kept = [tag for tag in one["metadata"].get("tags", []) if tag not in remove]
+        present = one["metadata"].get("tags", [])
+        remove = [tag for tag in remove if tag in present]
+        kept = [tag for tag in present if tag not in remove]
         tags = list(dict.fromkeys(kept + add))
         promise(self.must(f"POST /instances/{one['uuid']}/tags", add=add, remove=remove) == tags, "other tags stay")
         return {("instances", one["uuid"]): {"metadata": changed(one["metadata"], {"tags": tags or None})}}
@@ -379,8 +382,9 @@ class AllSteps(GroupSteps):
     def change_key(self, line, rights):
         path, full = f"/auth/namespaces/{self.owner}", {"read_only": False, "expires_at": None}
         old = self.world["auth/namespaces"][self.owner]["lesser_keys"].get("extra", full)
-        self.call(line.format(f"{path}/keys"), key_name="extra", key="extra", **rights)
         exists = not line.startswith("DELETE")
+        name = {} if line.endswith("/extra") else {"key_name": "extra"}
+        self.call(line.format(f"{path}/keys"), **({"key": "extra", **name, **rights} if exists else {}))
         if exists:
             new = self.get(path)["lesser_keys"].get("extra", full)
             promise(new["read_only"] == rights.get("read_only", old["read_only"])
@@ -409,7 +413,7 @@ class AllSteps(GroupSteps):
     def trust(self, trusts):
         """Both trust a third namespace. That must not let them see each other."""
         path = f"/auth/namespaces/{self.owner}/trust"
-        self.call(f"POST {path}" if trusts else f"DELETE {path}/team", external_namespace="team")
+        self.call(f"POST {path}" if trusts else f"DELETE {path}/team", external_namespace="team" if trusts else None)
         return {("auth/namespaces", self.owner): {"trust": {"full": ["system"] + ["team"] * trusts}}}
 
 

@@ -329,8 +329,8 @@ class AcrossTwoNodes(PacketTest):
         self.add_guests(self.network("other"), "other2")
         floating = self.float("other2", "--ports", "9")
         self.addCleanup(self.sf, "namespace", "reach", "system", "all")
-        self.sf("namespace", "reach", "system", f"internet,{MIRROR}")
         self.sf("network", "reach", "narrow", f"8.0.0.0/5,{OFFICE},{FLOATING_NETWORK}")
+        self.sf("namespace", "reach", "system", f"internet,{MIRROR}")
         self.check([Row("tenant", "listed", "outside", ARRIVES, to(OFFICE)),
                     Row("tenant", "an exception of the namespace", "outside", ARRIVES, to(MIRROR)),
                     Row("tenant", "not listed", "outside", IS_STOPPED, to(STRANGER)),

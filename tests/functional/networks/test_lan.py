@@ -276,16 +276,17 @@ class Lan(SfCommands, LanNodes):
         self.assertIn("in the range of network lan",
                       self.admin.refused(409, "POST", "/networks", {**others, "dns_server": f"{LAN}.200"}))
         self.assertIn("loopback", self.admin.refused(400, "POST", "/networks", {**others, "dns_server": "127.0.0.53"}))
-        self.admin.call("PUT", "/networks/lan", {**REQUEST, "range": f"{LAN}.200-{LAN}.201", "dns_server": f"{LAN}.25"})
+        self.admin.call("PUT", "/networks/team%2Flan",
+                        {**REQUEST, "range": f"{LAN}.200-{LAN}.201", "dns_server": f"{LAN}.25"})
         self.assertIn("the name server of network lan", self.admin.refused(409, "POST", "/networks", others))
-        self.admin.call("PUT", "/networks/lan", {**REQUEST, "range": f"{LAN}.200-{LAN}.201"})
+        self.admin.call("PUT", "/networks/team%2Flan", {**REQUEST, "range": f"{LAN}.200-{LAN}.201"})
         reach = {"reach": ["example.com"]}
-        self.assertIn("LAN", self.admin.refused(409, "PUT", "/networks/lan/reach", reach))
+        self.assertIn("LAN", self.admin.refused(409, "PUT", "/networks/team%2Flan/reach", reach))
         self.assertIn("LAN", self.admin.refused(409, "PUT", "/auth/namespaces/team/reach", reach))
         self.admin.call("PUT", "/auth/namespaces/team/reach", {"reach": ["internet", "10.0.5.7"]})
         self.admin.call("PUT", "/auth/namespaces/strangers/reach", reach)
         self.assertIn("reach", self.admin.refused(409, "POST", "/networks", others))
-        self.assertIn("LAN", self.admin.refused(400, "POST", "/networks/lan/route"))
+        self.assertIn("LAN", self.admin.refused(400, "POST", "/networks/team%2Flan/route"))
         for status, request, why in ((400, instance(address=f"{LAN}.199"), "outside"),
                                      (400, instance(address=f"{LAN}.201"), "outside"),
                                      (400, instance(float=True), "LAN"),
@@ -298,8 +299,9 @@ class Lan(SfCommands, LanNodes):
         self.client.call("POST", "/instances", instance())
         self.assertIn("no free address", self.client.refused(507, "POST", "/instances", instance("second")))
         self.assertIn(f"an instance has the address {LAN}.200",
-                      self.admin.refused(409, "PUT", "/networks/lan", {**REQUEST, "range": f"{LAN}.190-{LAN}.200"}))
-        self.admin.call("PUT", "/networks/lan", {**REQUEST, "dns_server": f"{LAN}.201"})
+                      self.admin.refused(409, "PUT", "/networks/team%2Flan",
+                                         {**REQUEST, "range": f"{LAN}.190-{LAN}.200"}))
+        self.admin.call("PUT", "/networks/team%2Flan", {**REQUEST, "dns_server": f"{LAN}.201"})
         self.assertEqual(f"{LAN}.202", self.client.call("POST", "/instances", instance("two"))["interfaces"][0]["ipv4"])
 
     @slow
@@ -310,7 +312,7 @@ class Lan(SfCommands, LanNodes):
         third.start({"PUBLISH_ADDRESS": f"{LAN}.200"})
         self.addCleanup(third.stop)
         self.wait_well()
-        self.assertIn("PUBLISH_ADDRESS", self.admin.refused(409, "PUT", "/networks/lan",
+        self.assertIn("PUBLISH_ADDRESS", self.admin.refused(409, "PUT", "/networks/team%2Flan",
                                                             {**REQUEST, "range": f"{LAN}.190-{LAN}.219"}))
         self.assertIn("PUBLISH_ADDRESS", self.client.refused(409, "POST", "/instances", instance(address=f"{LAN}.200")))
         self.assertEqual(f"{LAN}.201", self.client.call("POST", "/instances", instance())["interfaces"][0]["ipv4"])
@@ -333,4 +335,4 @@ class Lan(SfCommands, LanNodes):
         self.assertEqual(made["uuid"], self.client.call("GET", "/networks/lan")["uuid"])
         without_bridge = {key: made[key] for key in ("name", "netblock", "provide_dhcp", "provide_nat")}
         self.assertIn("bridge br0",
-                      self.admin.refused(409, "PUT", "/networks/lan", {**without_bridge, "replace": True}))
+                      self.admin.refused(409, "PUT", "/networks/team%2Flan", {**without_bridge, "replace": True}))

@@ -63,8 +63,6 @@ class Restrictions(SfTest):
         self.assertRegex(self.sf("instance", "ports", "box"), f"443 +8443 +{HOME},{OFFICE}")
         for wrong in ("", "none", "203.0.113.1/24", "example.com"):
             self.assertIn("--from", self.fails(REFUSED, "instance", "publish", "box", "443", "--from", wrong))
-        self.assertIn("restricted-ports",
-                      self.client.refused(400, "POST", "/instances/box/ports", {"port": 80, "from": [OFFICE]}))
 
         self.sf("instance", "float", "box", "--ports", "8443", "--from", OFFICE)
         self.sf("instance", "float", "box", "--ports", "22")
@@ -74,11 +72,32 @@ class Restrictions(SfTest):
         self.sf("instance", "float", "box", "--from", "all")
         self.assertEqual({443: None, "floating": None}, self.sources())
 
-    def test_it_warns_of_other_ways_into_the_guest(self) -> None:
-        self.box(float=True, open_ports=[22])
-        self.sf("instance", "publish", "box", "443", "--from", OFFICE)
-        self.warns("anybody can reach port 443 at the published port 8443", "instance", "publish", "box", "8443:443")
-        self.sf("instance", "unpublish", "box", "8443")
+    def test_the_older_routes_are_aliases(self) -> None:
+        self.box()
+        self.client.call("POST", "/groups", {"name": "web", "keep": 0,
+                                             "instance": {**BLANK, "network": [{"network_uuid": "front"}]}})
+        for owner, port in (("/instances/box", 443), ("/groups/web", 444)):
+            for route, body in (("ports", {"to": 8443, "from": OFFICE}), ("restricted-ports", {"from": HOME})):
+                made = self.client.call("POST", f"{owner}/{route}", {"port": port, **body})
+                self.assertEqual((8443, [body["from"]]), (made["to"], made["from"]))
+            for route, body in (("ports", {"public": True}), ("public-ports", {})):
+                self.assertIn("cannot be public",
+                              self.client.refused(409, "POST", f"{owner}/{route}", {"port": 80, **body}))
+
+    def test_a_second_published_port_cannot_bypass_a_list(self) -> None:
+        self.box()
+        self.sf(*"group create web 1 128 -d 1 --keep 0 -n front".split())
+        for noun, name, port, twin in (("instance", "box", "443", "8443"), ("group", "web", "444", "8444")):
+            bypass = f"anybody can reach port {port} at the published port {twin}"
+            self.sf(noun, "publish", name, port, "--from", OFFICE)
+            self.assertIn(bypass, self.fails(REFUSED, noun, "publish", name, f"{twin}:{port}"))
+            self.sf(noun, "unpublish", name, port)
+            self.sf(noun, "publish", name, f"{twin}:{port}")
+            self.assertIn(bypass, self.fails(REFUSED, noun, "publish", name, port, "--from", OFFICE))
+            # Two open ports can only be limited one after the other.
+            self.sf(noun, "publish", name, port)
+            self.warns(bypass, noun, "publish", name, port, "--from", OFFICE)
+            self.sf(noun, "publish", name, twin, "--from", OFFICE)
 
     def test_a_list_that_would_not_hold_is_refused(self) -> None:
         self.box(float=True, open_ports=[22, "443/udp"])
@@ -158,9 +177,15 @@ class Restrictions(SfTest):
         self.sf("network", "create", "front")
         self.sf(*"group create web 1 128 -d 1 --keep 1 -f front --ports 22,80".split())
         self.assertEqual([22, 80], open_ports())
-        self.warns("gets the open ports of the group", "instance", "float", "web-1", "--ports", "80")
-        self.sf(*"group set web -f front --ports 22".split())
-        self.assertEqual([22], open_ports())
+        member = self.client.show("web-1")["uuid"]
+        self.assertIn("sf group set web", self.fails(REFUSED, "instance", "float", "web-1", "--ports", "80"))
+        self.sf(*"group set web -f front --ports 22,443".split())
+        self.assertEqual(([22, 443], member), (open_ports(), self.client.show("web-1")["uuid"]))
+        whole = {"name": "web", "instance": self.client.call("GET", "/groups/web")["instance"]}
+        whole["instance"]["network"][0]["open_ports"] = [22]
+        self.assertFalse(self.client.call("PUT", "/groups/web", whole)["loses_disks"])
+        wait_for(lambda: self.client.call("GET", "/groups/web")["complete"], 10, "the group is complete")
+        self.assertEqual(([22], member), (open_ports(), self.client.show("web-1")["uuid"]))
         self.warns("does not change what is open", "group", "undo", "web")
         self.assertEqual([22], open_ports())
 

@@ -226,8 +226,9 @@ class Term(InBrowser, SfTest):
         browser, teacher = self.browser, self.new_teacher()
         ann = self.new_student(teacher, "ann")
         self.sf("image", "add", "lesson", self.empty, client=teacher)
-        self.sf("namespace", "add-key", teacher.namespace, "term", "expiring", "--expires", "30d", client=self.admin)
-        self.log_in(teacher.namespace, "expiring")
+        self.sf("namespace", "add-key", teacher.namespace, "term", "soon-expired", "--expires", "30d",
+                client=self.admin)
+        self.log_in(teacher.namespace, "soon-expired")
         browser.pick("New link", row=ann.namespace)
         browser.click("Make link")
         link = browser.wait("document.querySelector('.links code')?.textContent")

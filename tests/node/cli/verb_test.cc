@@ -53,8 +53,9 @@ TEST_CASE("Verb: arguments become fields of the request's body") {
   CHECK(Body("instance", "list", {{"all", {}}}) == json{{"all", true}});
   CHECK(Body("instance", "events", {{"instance", {"web1"}}, {"limit", {"5"}}}) ==
         json{{"limit", 5}});
-  CHECK(Body("namespace", "add-key", {{"namespace", {"t"}}, {"keyname", {"k"}}, {"key", {"s"}}}) ==
-        json{{"key_name", "k"}, {"key", "s"}});
+  CHECK(Body("namespace", "add-key",
+             {{"namespace", {"t"}}, {"keyname", {"k"}}, {"key", {"a long secret"}}}) ==
+        json{{"key_name", "k"}, {"key", "a long secret"}, {"replace", false}});
   CHECK(Body("network", "create",
              {{"name", {"front"}}, {"netblock", {"10.0.0.0/24"}}, {"no-nat", {}}}) ==
         json{{"name", "front"},
