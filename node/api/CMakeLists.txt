@@ -2,6 +2,7 @@
 sf_library(sf_api
   api.cc
   body.cc
+  expect.cc
   resources.cc
   router.cc
   units.cc

@@ -15,4 +15,22 @@ Result<Owners> ListedOwners(const Call& call, const ListScope& scope) {
   return Owners(family.begin(), family.end());
 }
 
+Result<void> SetMetadata(Context& api, const Call& call, const Annotated& object,
+                         const MetadataEntryRequest& entry) {
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    if (!object.holder.empty()) return WrongField("expect", "is not supported for blobs");
+    nlohmann::json current;
+    TRY(store::EditMetadata(store, object.table, object.key, entry.key,
+                            [&current](const nlohmann::json& value) {
+                              if (!value.is_null()) current["value"] = value;
+                              return value;
+                            }));
+    return current;
+  };
+  return IfExpected(
+      api.control, call, {"the metadata " + entry.key, read}, [&](control::Context& context) {
+        return control::SetMetadata(context, object, entry.key, std::make_optional(entry.value));
+      });
+}
+
 }  // namespace sf::api

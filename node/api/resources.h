@@ -3,6 +3,7 @@
 
 #include "node/api/api.h"
 #include "node/api/body.h"
+#include "node/api/expect.h"
 #include "node/api/references.h"
 #include "node/api/rows.h"
 #include "node/api/views.h"
@@ -38,6 +39,10 @@ Result<T> RunOrTry(Context& api, bool dry_run,
 
 using control::Annotated;
 
+/// Stores an entry of the metadata, if the call's `expect` holds for its `value`.
+Result<void> SetMetadata(Context& api, const Call& call, const Annotated& object,
+                         const MetadataEntryRequest& entry);
+
 /// `Find` returns the Annotated object of a call, and checks the caller's rights.
 template <auto Find>
 struct MetadataHandlers {
@@ -46,8 +51,7 @@ struct MetadataHandlers {
   }
 
   static Result<void> Add(Context& api, const Call& call, const MetadataEntryRequest& entry) {
-    return control::SetMetadata(api.control, TRY(Find(api, call)), entry.key,
-                                std::make_optional(entry.value));
+    return SetMetadata(api, call, TRY(Find(api, call)), entry);
   }
 
   static Result<void> Set(Context& api, const Call& call, const MetadataValueRequest& request) {
@@ -65,6 +69,7 @@ void AddMetadataRoutes(RouteTable& table, const endpoints::MetadataEndpoints& me
   table.Add(metadata.add, MetadataHandlers<Find>::Add);
   table.Add(metadata.set, MetadataHandlers<Find>::Set);
   table.Add(metadata.remove, MetadataHandlers<Find>::Remove);
+  AllowExpect(table, metadata.set);
 }
 
 namespace agent_operations {
@@ -104,6 +109,10 @@ void AddRoutes(RouteTable& table);
 /// instance of others, to hide that it exists. Returns kInvalid if the name is not unique.
 Result<Instance> Resolve(Context& api, const Call& call);
 Result<NodeId> Host(Context& api, const Call& call);  ///< Returns the node of that instance.
+/// Answers as `create` does, or with the instance that an earlier call with the same
+/// Idempotency-Key has made.
+Answer CreateOnce(Context& api, const Call& call,
+                  const std::function<Answer(const store::Repeatable&)>& create);
 /// Answers with the successor that `replace` makes, or in a dry run with the change.
 Answer AnswerWithSuccessor(
     Context& api, const Call& call, bool dry_run,
@@ -142,6 +151,8 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6);
 /// Returns the answer for a port. A port that is not public is reached at PUBLISH_ADDRESS or at
 /// the gateway of `network`.
 PortView Describe(Context& api, const PublishedPort& port, const Network& network);
+/// Returns the fields of this one of the `ports`, or null.
+nlohmann::json FindPort(const std::vector<PublishedPort>& ports, int port);
 void AddRoutes(RouteTable& table);
 }  // namespace ports
 namespace restore {

@@ -141,8 +141,7 @@ void ListApiFields(NamespaceView& view, auto field) {
         {.about = "Its instances are stopped this many seconds after each start",
          .omitted_if_unset = true});
   field("used", view.used,
-        {.about = "Its current usage; only when a single namespace is read or changed",
-         .omitted_if_unset = true});
+        {.about = "Its current usage; a list has it only on request", .omitted_if_unset = true});
   field("parent", view.parent, {.about = "Its parent namespace"});
   field("budget", view.budget,
         {.about = "The limit on the sum of its children's quotas; null: it cannot have children"});
@@ -157,6 +156,14 @@ void ListApiFields(NamespaceView& view, auto field) {
          .omitted_if_unset = true});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
   field("version", view.version, {});
+}
+
+struct NamespaceQuery {
+  bool usage = false;
+};
+
+void ListApiFields(NamespaceQuery& query, auto field) {
+  field("usage", query.usage, {.about = "Include the usage of each", .omitted_if_unset = true});
 }
 
 /// A key that replaces another one keeps the rights that are unset here.

@@ -100,10 +100,22 @@ Result<GroupView> Create(Context& api, const Call& call) {
   return Describe(api, call, TRY(control::CreateGroup(api.control, call.ToRequest())));
 }
 
+Result<Group> LockAndFind(store::Store& store, const GroupId& id) {
+  TRY(store::LockObject(store, store::kGroupMetadata, id.value));
+  return store.groups.Find(id);
+}
+
 template <control::GroupEdit kEdit>
 Result<GroupView> Edit(Context& api, const Call& call) {
   const Group group = TRY(Resolve(api, call));
-  return Describe(api, call, TRY(control::EditGroup(api.control, call.ToRequest(), group, kEdit)));
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    return ToApi(View(TRY(LockAndFind(store, group.uuid))));
+  };
+  const Group edited = TRY(
+      IfExpected(api.control, call, {"group " + group.name, read}, [&](control::Context& context) {
+        return control::EditGroup(context, call.ToRequest(), group, kEdit);
+      }));
+  return Describe(api, call, edited);
 }
 
 Result<ChangeView> Change(Context& api, const Call& call, const GroupUpdate& request) {
@@ -135,7 +147,13 @@ Result<PortView> Publish(Context& api, const Call& call, const PortCreate& reque
   std::erase_if(wanted.published, [&](const PublishedPort& one) { return one.port == port.port; });
   wanted.published.push_back(added);
   TRY(control::CheckGroupWaysIn(api.control, group, wanted));
-  const Network network = TRY(control::PublishGroupPort(api.control, group, port, call.warnings));
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    return ports::FindPort(TRY(LockAndFind(store, group.uuid)).published, port.port);
+  };
+  const Network network = TRY(IfExpected(
+      api.control, call, {fmt::format("port {}", port.port), read}, [&](control::Context& context) {
+        return control::PublishGroupPort(context, group, port, call.warnings);
+      }));
   return ports::Describe(api, added, network);
 }
 
@@ -173,6 +191,12 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kUnpublishGroupPort, Unpublish);
   table.Add(endpoints::kListGroupEvents, Events);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kGroupMetadata);
+  AllowExpect(table, endpoints::kChangeGroup);
+  AllowExpect(table, endpoints::kRollGroup);
+  AllowExpect(table, endpoints::kUndoGroupChange);
+  AllowExpect(table, endpoints::kPublishGroupPort);
+  AllowExpect(table, endpoints::kPublishPublicGroupPort);
+  AllowExpect(table, endpoints::kRestrictGroupPort);
 }
 
 }  // namespace sf::api::groups

@@ -43,19 +43,10 @@ Answer CreateNew(Context& api, const Call& call, bool dry_run,
   return Respond<InstanceView>(call, made);
 }
 
-// The key is unique in the database, so a repeated call fails in some way, and finds the first one.
 Answer Create(Context& api, const Call& call, const NewInstanceRequest& request) {
-  constexpr std::size_t kBytes = 16;
-  const std::string header(call.request.Header("Idempotency-Key"));
-  if (header.empty()) return CreateNew(api, call, request.dry_run, {});
-  const std::string key = HexDigest(fmt::format("{} {}", call.caller.name_space, header), kBytes);
-  const std::string digest = HexDigest(JsonText(call.body), kBytes);
-  Answer made = CreateNew(api, call, request.dry_run, {key, digest});
-  if (made) return made;
-  const auto first = TRY(api.store.instances.FindRepeated(key, digest));
-  return first && call.caller.Manages(first->spec.name_space)
-             ? Respond<InstanceView>(call, View(*first))
-             : made;
+  return CreateOnce(api, call, [&](const control::Repeatable& repeatable) {
+    return CreateNew(api, call, request.dry_run, repeatable);
+  });
 }
 
 Answer List(Context& api, const Call& call, const InstanceQuery& query) {
@@ -84,9 +75,19 @@ Result<InstanceView> Delete(Context& api, const Call& call) {
   return View(api.store.instances.Find(instance.uuid).value_or(instance));
 }
 
+Edited AsEdited(const Instance& instance) {
+  return {"instance " + instance.spec.name,
+          [id = instance.uuid](store::Store& store) -> Result<nlohmann::json> {
+            TRY(store::LockObject(store, store::kInstanceMetadata, id.value));
+            return ToApi(View(TRY(store.instances.Find(id))));
+          }};
+}
+
 Result<InstanceView> DeleteAfter(Context& api, const Call& call, const DeadlineRequest& request) {
-  const InstanceId id = TRY(Resolve(api, call)).uuid;
-  return View(TRY(control::SetDeadline(api.control, id, request.delete_after.value_or(0))));
+  const Instance instance = TRY(Resolve(api, call));
+  return View(TRY(IfExpected(api.control, call, AsEdited(instance), [&](control::Context& context) {
+    return control::SetDeadline(context, instance.uuid, request.delete_after.value_or(0));
+  })));
 }
 
 Result<Tags> ChangeTags(Context& api, const Call& call, const TagChange& request) {
@@ -125,7 +126,9 @@ Result<InterfaceView> AddInterface(Context& api, const Call& call, const Interfa
   const Instance instance = TRY(Resolve(api, call));
   const bool names_model = IsGiven(call.body.at("network"), "model");
   const Interface added =
-      TRY(control::AddInterface(api.control, call.caller, instance, request.network, names_model));
+      TRY(IfExpected(api.control, call, AsEdited(instance), [&](control::Context& context) {
+        return control::AddInterface(context, call.caller, instance, request.network, names_model);
+      }));
   control::WarnOfNewInterface(api.control, instance, added, call.warnings);
   return View(added);
 }
@@ -209,6 +212,24 @@ Answer AnswerWithSuccessor(
   return FromRows(call, dry_run ? ToApi(rebuilt.change) : ToApi(View(rebuilt.successor)));
 }
 
+// The key is unique in the database, so a repeated call fails in some way, and finds the first one.
+Answer CreateOnce(Context& api, const Call& call,
+                  const std::function<Answer(const control::Repeatable&)>& create) {
+  constexpr std::size_t kBytes = 16;
+  const std::string header(call.request.Header("Idempotency-Key"));
+  if (header.empty()) return create({});
+  const std::string key = HexDigest(fmt::format("{} {}", call.caller.name_space, header), kBytes);
+  // A clone names its snapshot in the path.
+  const std::string digest =
+      HexDigest(JsonText(call.body) + (call.names.empty() ? "" : call.names.front()), kBytes);
+  Answer made = create({key, digest});
+  if (made) return made;
+  const auto first = TRY(api.store.instances.FindRepeated(key, digest));
+  return first && call.caller.Manages(first->spec.name_space)
+             ? Respond<InstanceView>(call, View(*first))
+             : made;
+}
+
 void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstances, List);
   table.AddDelegable(endpoints::kCreateInstance, Create);
@@ -220,6 +241,8 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kAddInterface, AddInterface);
   table.Add(endpoints::kListInstanceEvents, Events);
   table.Add(endpoints::kSetDeleteAfter, DeleteAfter);
+  AllowExpect(table, endpoints::kAddInterface);
+  AllowExpect(table, endpoints::kSetDeleteAfter);
   table.Add(endpoints::kChangeTags, ChangeTags);
   table.Add(endpoints::kRenewLease, RenewLease);
   table.AddDelegable(endpoints::kRebuildInstance, Rebuild);

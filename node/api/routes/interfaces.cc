@@ -27,7 +27,15 @@ Result<void> Float(Context& api, const Call& call, const FloatRequest& request) 
   const auto ports = TRY(ParseOpenPorts(request.ports, "ports"));
   const auto from = TRY(ParseSources(request.from, "from"));
   const Interface interface = TRY(Resolve(api, call));
-  const Interface floated = TRY(control::FloatInterface(api.control, interface, ports, from));
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    TRY(store.interfaces.LockAll(interface.instance));
+    const Interface current = TRY(store.interfaces.Find(interface.uuid));
+    return current.floating.empty() ? nlohmann::json() : ToApi(View(current));
+  };
+  const Interface floated = TRY(
+      IfExpected(api.control, call, {"the floating address", read}, [&](control::Context& context) {
+        return control::FloatInterface(context, interface, ports, from);
+      }));
   control::WarnOfSources(api.control, floated.instance, call.warnings);
   return {};
 }
@@ -48,6 +56,7 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kFloatInterface, Float);
   table.AddDelegable(endpoints::kDefloatInterface, Defloat);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kInterfaceMetadata);
+  AllowExpect(table, endpoints::kFloatInterface);
 }
 
 }  // namespace sf::api::interfaces

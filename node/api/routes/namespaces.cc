@@ -56,8 +56,25 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
   return Welcome(api, call, TRY(api.auth.LogIn(name_space, request.key, source, lifetime)));
 }
 
-Result<std::vector<NamespaceView>> List(Context& api, const Call& call) {
-  return ViewAll(TRY(api.store.namespaces.List(call.caller.Managed())));
+Result<NamespaceView> ViewWithUsage(Context& api, const Namespace& space) {
+  NamespaceView view = View(space);
+  view.used = TRY(api.store.namespaces.Use(space.name));
+  if (view.budget) {
+    view.effective_budget = TRY(api.store.namespaces.EffectiveBudget(space.name));
+    view.assigned = TRY(api.store.namespaces.Assigned(space.name));
+  }
+  return view;
+}
+
+Result<std::vector<NamespaceView>> List(Context& api, const Call& call,
+                                        const NamespaceQuery& query) {
+  std::vector<NamespaceView> views;
+  for (const Namespace& space : TRY(api.store.namespaces.List(call.caller.Managed()))) {
+    auto view = query.usage ? ViewWithUsage(api, space) : Result<NamespaceView>(View(space));
+    // It may have been deleted meanwhile.
+    if (view || view.error().code != Code::kNotFound) views.push_back(TRY(std::move(view)));
+  }
+  return views;
 }
 
 Result<NamespaceView> Create(Context& api, const Call& call, const NamespaceCreate& request) {
@@ -71,13 +88,7 @@ Result<Namespace> Resolve(Context& api, const Call& call) {
 /// Also shows a deleted one, because clients that wait for the deletion read this state.
 Result<NamespaceView> Show(Context& api, const Call& call) {
   const NamespaceId name = TRY(control::ManagedNamespace(call.caller, call.names.at(0)));
-  NamespaceView view = View(TRY(api.store.namespaces.Find(name)));
-  view.used = TRY(api.store.namespaces.Use(name));
-  if (view.budget) {
-    view.effective_budget = TRY(api.store.namespaces.EffectiveBudget(name));
-    view.assigned = TRY(api.store.namespaces.Assigned(name));
-  }
-  return view;
+  return ViewWithUsage(api, TRY(api.store.namespaces.Find(name)));
 }
 
 Result<Empty> Delete(Context& api, const Call& call) {
@@ -106,13 +117,28 @@ Result<KeyGrantsView> ShowKeyGrants(Context& api, const Call& call) {
               call.caller);
 }
 
+Edited AmountsOf(const NamespaceId& name, std::string_view noun, Limits Namespace::* amounts) {
+  return {fmt::format("the {} of {}", noun, name),
+          [name, amounts](store::Store& store) -> Result<nlohmann::json> {
+            const Namespace space = TRY(store.namespaces.Lock(name));
+            return ToApi(space.*amounts);
+          }};
+}
+
 Result<NamespaceView> SetBudget(Context& api, const Call& call) {
-  TRY(control::SetBudget(api.control, TRY(Resolve(api, call)).name, call.body));
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  TRY(IfExpected(
+      api.control, call, AmountsOf(name, "budget", &Namespace::budget),
+      [&](control::Context& context) { return control::SetBudget(context, name, call.body); }));
   return Show(api, call);
 }
 
 Result<NamespaceView> SetLimits(Context& api, const Call& call) {
-  TRY(control::SetLimits(api.control, call.ToRequest(), call.names.at(0)));
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  TRY(IfExpected(api.control, call, AmountsOf(name, "quota", &Namespace::limits),
+                 [&](control::Context& context) {
+                   return control::SetLimits(context, call.ToRequest(), name.value);
+                 }));
   return Show(api, call);
 }
 
@@ -226,6 +252,8 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kAddTrust, Trust);
   table.Add(endpoints::kDeleteTrust, EndTrust);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kNamespaceMetadata);
+  AllowExpect(table, endpoints::kSetLimits);
+  AllowExpect(table, endpoints::kSetBudget);
 }
 
 }  // namespace sf::api::namespaces

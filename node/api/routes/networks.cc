@@ -70,8 +70,20 @@ Result<NetworkView> Undelete(Context& api, const Call& call) {
   return View(TRY(control::UndeleteNetwork(api.control, call.caller, network)));
 }
 
+Result<Network> LockAndFind(store::Store& store, const NetworkId& id) {
+  TRY(store::LockObject(store, store::kNetworkMetadata, id.value));
+  return store.networks.Find(id);
+}
+
 Result<NetworkView> SetReach(Context& api, const Call& call, const ReachRequest& request) {
-  return View(TRY(control::SetNetworkReach(api.control, TRY(Resolve(api, call)), request.reach)));
+  const Network network = TRY(Resolve(api, call));
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    return ToApi(View(TRY(LockAndFind(store, network.uuid))));
+  };
+  return View(TRY(IfExpected(api.control, call, {"network " + network.name, read},
+                             [&](control::Context& context) {
+                               return control::SetNetworkReach(context, network, request.reach);
+                             })));
 }
 
 Answer DeleteAll(Context& api, const Call& call, const DeleteNetworksRequest& request) {
@@ -123,7 +135,16 @@ Result<std::vector<DnsRecordView>> DnsRecords(Context& api, const Call& call) {
 
 Result<void> SetDnsRecord(Context& api, const Call& call) {
   const NetworkId network = TRY(Resolve(api, call)).uuid;
-  return control::SetDnsRecord(api.control, network, TRY(control::ParseDnsRecord(call.body)));
+  const DnsRecord record = TRY(control::ParseDnsRecord(call.body));
+  const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
+    for (const DnsRecord& one : TRY(LockAndFind(store, network)).dns_records) {
+      if (one.name == record.name) return ToApi(DnsRecordView{{one.name, ToString(one.address)}});
+    }
+    return nlohmann::json();
+  };
+  return IfExpected(
+      api.control, call, {"the DNS record " + record.name, read},
+      [&](control::Context& context) { return control::SetDnsRecord(context, network, record); });
 }
 
 Result<void> DeleteDnsRecord(Context& api, const Call& call) {
@@ -193,6 +214,8 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kDeleteDnsRecord, DeleteDnsRecord);
   table.Add(endpoints::kPing, Ping, ServingNode);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kNetworkMetadata);
+  AllowExpect(table, endpoints::kSetNetworkReach);
+  AllowExpect(table, endpoints::kSetDnsRecord);
 }
 
 }  // namespace sf::api::networks

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/ports: ports of an instance that others can reach at the gateway of its
 // network, at one address for the whole cluster, or at the address of each node.
+#include <algorithm>
+
 #include "node/api/resources.h"
 #include "node/control/networks/interfaces.h"
 #include "node/control/networks/ways_in.h"
@@ -28,13 +30,28 @@ Result<std::vector<InstancePortView>> List(Context& api, const Call& call) {
   return ListOf(api, call, TRY(instances::Resolve(api, call)).interfaces);
 }
 
+Edited PortOf(const Instance& instance, int port) {
+  return {fmt::format("port {}", port),
+          [id = instance.uuid, port](store::Store& store) -> Result<nlohmann::json> {
+            TRY(store.interfaces.LockAll(id));
+            for (const Interface& interface : TRY(store.interfaces.List({.instance = id}))) {
+              nlohmann::json found = FindPort(interface.published, port);
+              if (!found.is_null()) return found;
+            }
+            return nlohmann::json();
+          }};
+}
+
 template <bool kIsPublic>
 Result<InstancePortView> Publish(Context& api, const Call& call,
                                  const InstancePortCreate& request) {
   InstancePortCreate wanted = request;
   wanted.is_public = wanted.is_public || kIsPublic;
   const Instance instance = TRY(instances::Resolve(api, call));
-  const Interface interface = TRY(control::PublishInstancePort(api.control, instance, wanted));
+  const Interface interface = TRY(
+      IfExpected(api.control, call, PortOf(instance, wanted.port), [&](control::Context& context) {
+        return control::PublishInstancePort(context, instance, wanted);
+      }));
   control::WarnOfSources(api.control, instance.uuid, call.warnings);
   for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
     if (each.port == wanted.port) return each;
@@ -77,12 +94,20 @@ PortView Describe(Context& api, const PublishedPort& port, const Network& networ
   return view;
 }
 
+nlohmann::json FindPort(const std::vector<PublishedPort>& ports, int port) {
+  const auto found = std::ranges::find(ports, port, &PublishedPort::port);
+  return found == ports.end() ? nlohmann::json() : ToApi(*found);
+}
+
 void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstancePorts, List);
   table.AddDelegable(endpoints::kPublishInstancePort, Publish<false>);
   table.AddDelegable(endpoints::kPublishPublicInstancePort, Publish<true>);
   table.AddDelegable(endpoints::kRestrictInstancePort, Publish<false>);
   table.AddDelegable(endpoints::kUnpublishInstancePort, Unpublish);
+  AllowExpect(table, endpoints::kPublishInstancePort);
+  AllowExpect(table, endpoints::kPublishPublicInstancePort);
+  AllowExpect(table, endpoints::kRestrictInstancePort);
 }
 
 }  // namespace sf::api::ports

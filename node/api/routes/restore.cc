@@ -61,12 +61,15 @@ Answer RestoreByUuid(Context& api, const Call& call, const SnapshotRestore& requ
   });
 }
 
-Result<InstanceView> Clone(Context& api, const Call& call, const SnapshotClone& request) {
-  const auto snapshot = TRY(control::FindOwnSnapshot(api.control, call.caller, call.names.at(0)));
-  const auto placed = TRY(control::CloneSnapshot(api.control, call.ToRequest(), snapshot, request));
-  InstanceView made = View(placed.instance);
-  if (!placed.password.empty()) made.password = placed.password;
-  return made;
+Answer Clone(Context& api, const Call& call, const SnapshotClone& request) {
+  return instances::CreateOnce(api, call, [&](const control::Repeatable& repeatable) -> Answer {
+    const auto snapshot = TRY(control::FindOwnSnapshot(api.control, call.caller, call.names.at(0)));
+    const auto placed =
+        TRY(control::CloneSnapshot(api.control, call.ToRequest(), snapshot, request, repeatable));
+    InstanceView made = View(placed.instance);
+    if (!placed.password.empty()) made.password = placed.password;
+    return Respond<InstanceView>(call, made);
+  });
 }
 
 Answer Undo(Context& api, const Call& call, const InstanceUndo& request) {

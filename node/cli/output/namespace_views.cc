@@ -75,15 +75,9 @@ std::string BudgetSection(const NamespaceView& space, Style style) {
 
 }  // namespace
 
-Result<std::string> NamespacesOnTerminal(ApiClient& client, const std::string& answer,
+Result<std::string> NamespacesOnTerminal(ApiClient& client, const std::string& /*answer*/,
                                          Style style) {
-  auto spaces = TRY(ParseAnswer<std::vector<NamespaceView>>(answer));
-  // Only the response about a single namespace has its usage.
-  for (NamespaceView& space : spaces) {
-    const auto one = client.Call(endpoints::kGetNamespace, {space.name});
-    if (one) space = *one;
-    if (!one && one.error().code != Code::kNotFound) return tl::unexpected(one.error());
-  }
+  const auto spaces = TRY(client.Call(endpoints::kListNamespaces, {}, {.usage = true}));
   const auto describe = [](const NamespaceView& space) -> Cells {
     std::vector<std::string> trusts = space.trust.full;
     std::erase(trusts, "system");

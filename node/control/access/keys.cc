@@ -73,7 +73,7 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
   if (name.starts_with("_service_key"))
     return Fail(Code::kForbidden, "key names beginning with _service_key are reserved");
   if (!IsName(name))
-    return Fail(Code::kInvalid, "key_name must be 1 to 63 letters, digits, '.', '-' and '_'");
+    return WrongField("key_name", "must be 1 to 63 letters, digits, '.', '-' and '_'");
   if (secret.empty()) return Fail(Code::kInvalid, "key is an empty line");
   if (secret.size() > kLongestSecret)
     return Fail(Code::kInvalid, "key is longer than {} bytes", kLongestSecret);

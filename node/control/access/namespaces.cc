@@ -16,7 +16,7 @@ namespace {
 
 Result<void> CheckNamespaceName(const std::string& name) {
   if (IsName(name)) return {};
-  return Fail(Code::kInvalid, "namespace must be 1 to 63 letters, digits, '.', '-' and '_'");
+  return WrongField("namespace", "must be 1 to 63 letters, digits, '.', '-' and '_'");
 }
 
 std::string UnusedKeyName(const Namespace& space) {

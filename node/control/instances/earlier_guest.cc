@@ -79,9 +79,11 @@ Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb, 
       std::ranges::find(wanted.disks, "disk", &InstanceDisk::type) - wanted.disks.begin());
   InstanceDisk& disk = wanted.disks.at(position);
   constexpr auto kUnit = static_cast<std::int64_t>(kGigabyte);
-  const std::int64_t least = (snapshot.parts.at(disk.device).virtual_size + kUnit - 1) / kUnit;
-  if (size_gb < least)
+  const std::int64_t bytes = snapshot.parts.at(disk.device).virtual_size;
+  if (const std::int64_t least = bytes / kUnit; size_gb < least)
     return WrongField("disk_size", "must be at least {} GB, because a disk cannot shrink", least);
+  // A disk of 8.04 GB is shown as 8 GB, so that size keeps it as it is.
+  if (size_gb * kUnit < bytes) return {};
   disk.size_gb = size_gb;
   wanted.spec.disks.at(position).size_gb = size_gb;
   wanted.spec.spare_disk_gb = 0;

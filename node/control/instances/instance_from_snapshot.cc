@@ -203,7 +203,8 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
 }
 
 Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
-                                     const NamedSnapshot& snapshot, const SnapshotClone& asked) {
+                                     const NamedSnapshot& snapshot, const SnapshotClone& asked,
+                                     const Repeatable& repeatable) {
   WarnIfNotFlushed(request, snapshot);
   Instance clone = TRY(DescribeClone(context, request, snapshot, asked));
   const FromSnapshot origin =
@@ -215,6 +216,7 @@ Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
     TRY(FindNetworks(within, wanted.spec));
     TRY(CheckMayChooseMacs(within, request.caller, wanted.spec));
     NewInstance copy{wanted, origin, NewGuest()};
+    copy.repeatable = repeatable;
     copy.needs_free_name = true;
     return TRY(MakeInstance(within, copy, request.warnings)).instance;
   };

@@ -18,6 +18,7 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
 
 /// Creates a new guest with the disks of `snapshot`.
 Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
-                                     const NamedSnapshot& snapshot, const SnapshotClone& asked);
+                                     const NamedSnapshot& snapshot, const SnapshotClone& asked,
+                                     const Repeatable& repeatable = {});
 
 }  // namespace sf::control

@@ -34,9 +34,10 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
   if (!network.provide_nat)
     return Fail(Code::kConflict, "network {} has no NAT, so its guests have no outside access",
                 network.uuid);
-  const Reach reach = TRY(ParseReach(list));
-  TRY(CheckReachIsAllowed(context, network.name_space, network.reach, reach));
-  TRY(context.store.networks.SetReach(network.uuid, reach));
+  const auto reach = ParseReach(list);
+  if (!reach) return InField("reach", tl::unexpected(reach.error()));
+  TRY(CheckReachIsAllowed(context, network.name_space, network.reach, *reach));
+  TRY(context.store.networks.SetReach(network.uuid, *reach));
   WakeAll(context);
   return context.store.networks.Find(network.uuid);
 }

@@ -21,7 +21,7 @@ inline constexpr Endpoint<LoginRequest, SessionView> kLogIn = {
      .access = Access::kPublic,
      .errors = {401}}};
 
-inline constexpr Endpoint<Empty, std::vector<NamespaceView>> kListNamespaces = {
+inline constexpr Endpoint<NamespaceQuery, std::vector<NamespaceView>> kListNamespaces = {
     {.id = "listNamespaces",
      .method = kGet,
      .path = "/auth/namespaces",

@@ -59,6 +59,7 @@ inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneSnapshot = {
      .method = kPost,
      .path = "/named-snapshots/{uuid}/clone",
      .summary = "Create a new guest with all disks of the snapshot with this artifact_uuid",
+     .repeat = Repeat::kWithKey,
      .errors = {406, 409, 507},
      .can_wait = true}};
 

@@ -2,6 +2,7 @@
 """Tags select instances, and lists show how old an instance is and who uses what."""
 
 import concurrent.futures
+import re
 import time
 
 from support.client import Client
@@ -177,7 +178,10 @@ class Tags(SfTest):
                          r"AGE +STOPS IN +TAGS +ADDRESSES\s+old .* 3 days +2 h \d+ min +- .*\s+hers .* min +a,b ")
         self.assertRegex(self.typed("instance", "show", "hers", client=ann)[1],
                          rf"(?s)Tags: +a, b\s+Will be stopped: +\d.*Created by: +{ann.namespace}/invited-")
+        single_reads = r'(?m)^shakenfist_api_requests_total\{method="GET",route="/auth/namespaces/\{\w+\}".*'
+        before = re.findall(single_reads, self.admin.call("GET", "/metrics"))
         self.assertRegex(self.typed("namespace", "list")[1],
                          rf"NAME +PARENT +INSTANCES +CPUS +MEMORY +DISK +STOP AFTER .*\s+"
                          rf"{name} +- +1 +1 +64 MiB +1 GB +2 h 30 min .*\s+{name}.ann +{name} +1 +1 of 2 +64 MiB")
+        self.assertEqual(before, re.findall(single_reads, self.admin.call("GET", "/metrics")))
         self.assertEqual(["NAME", "STATE", "KEYS", "TRUSTS"], self.sf("namespace", "list").splitlines()[0].split())
