@@ -54,7 +54,7 @@ export function accessTo(instance, tools) {
   const floating = instance.interfaces.find((nic) => nic.floating && (nic.open_ports ?? [22]).some(isSsh))?.floating;
   const hasSsh = (instance.ssh_key || instance.agent_state.startsWith("ready")) && instance.interfaces.some((nic) => nic.ipv4);
   const user = instance.login?.user;
-  const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid);
+  const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid)?.text;
   return h("section", { class: "card", key: "access" }, h("h2", null, "Log in"),
     hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools),
       { class: password || instance.has_password || instance.ssh_key ? "quiet" : "quiet main" }),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The one way to the API: calls with the token, and what is on screen asked for again and again.
 
+import { ApiError, NO_RESPONSE, statusInWords, withoutAdviceForPrograms, withoutFlags } from "./errors.js";
 import { session } from "./session.js";
 
 // The API is where this file's folder lies, whatever a proxy has put before both.
@@ -10,18 +11,10 @@ const DEADLINE = 30000;
 const NOT_MODIFIED = 304;
 const STALE = "110"; // the code of that warning
 const FILE_DEADLINE = 300000; // for a piece of an upload by a slow line
-const NO_RESPONSE = "This node is not responding";
 const NOTE_LASTS = 10000;
 const notes = new Map(); // timers, by path
 const lists = new Map(); // the last answers that had a tag, by path: { tag, data }
-
-/** `reason` and `field` are those of the API's answer. Code branches on them, and never on the message. */
-export class ApiError extends Error {
-  constructor(status, message, { reason, field } = {}) {
-    super(message);
-    Object.assign(this, { status, reason, field });
-  }
-}
+const unanswered = new Map(); // the idempotency keys of changes that have not succeeded, by their request
 
 let clockOffset = 0; // milliseconds by which the node's clock is ahead
 
@@ -33,15 +26,15 @@ let noted = () => {};
 
 /** What the page tells its frame. */
 export const reports = {
-  /** Called when a login is needed. */
+  /** Called with the reason when a login is needed. */
   set onLost(handler) { lostSession = handler; },
   /** Called with who notes something and what, how things stand; "" when all is well. */
   set onNote(handler) { noted = handler; },
 };
 
 export async function logIn(namespace, key) {
-  const answer = await send("POST", "/auth", { namespace, key, session: true }, null);
-  session.begin(namespace, await answer.json());
+  const answer = await send("POST", "/auth", { namespace, key, session: true }, {});
+  session.begin(namespace, await read(answer, "json", "GET"), nodeTime());
   lists.clear();
 }
 
@@ -54,26 +47,44 @@ export async function learnRole() {
 
 /** The answer to a call: JSON, or as `as` says "text" or "blob". `body`: what becomes JSON, or a Blob. */
 export async function call(method, path, body, as = "json") {
-  const answer = await authorized(method, path, body);
+  if (method === "GET" || body instanceof Blob) return request(method, path, body, as);
+  // A repeat after a lost response has the same key, so that the node creates no twin.
+  const change = JSON.stringify([method, path, body]);
+  if (!unanswered.has(change)) unanswered.set(change, randomHex(16));
+  const data = await request(method, path, body, as, unanswered.get(change));
+  unanswered.delete(change);
+  return data;
+}
+
+/** After this, the same request is a new one, and no retry. */
+export const forgetUnanswered = () => unanswered.clear();
+
+export const randomHex = (count) =>
+  Array.from(crypto.getRandomValues(new Uint8Array(count)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+async function request(method, path, body, as, key) {
+  const answer = await authorized(method, path, body, { key });
   const warning = answer.headers.get("Warning");
   noted(path, warning ? warningsIn(warning).join(" ") : "");
   // What is asked for only once would keep its note for ever.
   clearTimeout(notes.get(path));
   if (warning) notes.set(path, setTimeout(() => noted(path, ""), NOTE_LASTS));
   if (answer.status === NOT_MODIFIED) return lists.get(path).data;
-  try {
-    const data = await answer[as]();
-    const tag = answer.headers.get("ETag");
-    if (tag && method === "GET") lists.set(path, { tag, data });
-    return data;
-  } catch {
-    throw new ApiError(0, NO_RESPONSE);
-  }
+  const data = await read(answer, as, method);
+  const tag = answer.headers.get("ETag");
+  if (tag && method === "GET") lists.set(path, { tag, data });
+  return data;
 }
+
+const noResponse = (method, message = NO_RESPONSE) => new ApiError(0, message, { isUncertain: method !== "GET" });
+
+const read = (answer, as, method) => answer[as]().catch(({ name }) => {
+  throw noResponse(method, name === "SyntaxError" ? "The response is not from the node, but perhaps from a proxy" : undefined);
+});
 
 /** Returns the bytes at `path` as a Blob that no browser renders. `progress` gets their count, and may throw to stop. */
 export async function download(path, progress, signal) {
-  const reader = (await authorized("GET", path, undefined, signal)).body.getReader();
+  const reader = (await authorized("GET", path, undefined, { signal })).body.getReader();
   const chunks = [];
   for (let count = 0; ;) {
     const { done, value } = await reader.read().catch(() => { throw new ApiError(0, NO_RESPONSE); });
@@ -89,7 +100,7 @@ export const sleep = (milliseconds) => new Promise((resolve) => { setTimeout(res
 /** Makes the dry run of a POST. Returns its answer as `change`, and its `warnings` as sentences. */
 export async function dryRun(path, body) {
   const answer = await authorized("POST", path, { ...body, dry_run: true });
-  return { change: await answer.json(), warnings: warningsIn(answer.headers.get("Warning") ?? "") };
+  return { change: await read(answer, "json", "GET"), warnings: warningsIn(answer.headers.get("Warning") ?? "") };
 }
 
 /** The address of this page at `node`, or else here. */
@@ -115,7 +126,7 @@ export const path = (...segments) => `/${segments.map(encodeURIComponent).join("
 
 function warningsIn(header) {
   return [...header.matchAll(/(\d{3}) \S+ "([^"]*)"/g)].map(([, code, text]) =>
-    (code === STALE ? `The database is unavailable. This page shows ${staleState(text)}.` : `Warning: ${text}.`));
+    (code === STALE ? `The database is unavailable. This page shows ${staleState(text)}.` : `Warning: ${withoutFlags(text)}.`));
 }
 
 function staleState(warning) {
@@ -123,22 +134,37 @@ function staleState(warning) {
   return at ? `the state as of ${new Date(at[1]).toLocaleTimeString("sv-SE")}` : "an older state";
 }
 
-async function authorized(method, path, body, signal) {
-  const { token } = session;
+async function authorized(method, route, body, options) {
+  const { token, namespace } = session;
   try {
-    return await send(method, path, body, token, signal);
+    return await send(method, route, body, { token, ...options });
   } catch (error) {
+    if (error.status !== 401 || !token) throw error;
+    // The API also has this status for a request that only administrators may make.
+    const own = path("auth", "namespaces", namespace);
+    const refusal = await send("GET", own, undefined, { token }).then(() => null, (one) => one);
+    if (!refusal) throw new ApiError(403, "This is only for administrators", { reason: "forbidden" });
+    if (refusal.status !== 401) throw refusal;
     // The answer to a call of an earlier login does not end the present one.
-    if (error.status === 401 && token && session.token === token) {
+    if (session.token === token) {
+      const why = whyLoggedOut(refusal);
       session.close();
-      lostSession();
+      lostSession(why);
     }
     throw error;
   }
 }
 
-async function send(method, path, body, token, signal) {
+function whyLoggedOut({ message }) {
+  if (session.hasExpired(nodeTime())) return "Your session has expired. Open your invitation link again, or enter your key.";
+  return `Your session has ended: ${message.replace(/^token refused: /, "")}. Log in with a valid key, or ask for a new link.`;
+}
+
+async function send(method, path, body, { token, signal, key }) {
+  // A browser would resolve such a segment, and so send the request to another object.
+  if (/\/\.\.?(\/|$)/.test(path)) throw new ApiError(400, "A browser cannot use the names . and ..");
   const headers = {};
+  if (key) headers["Idempotency-Key"] = key;
   if (token) headers.Authorization = `Bearer ${token}`;
   if (method === "GET" && lists.has(path)) headers["If-None-Match"] = lists.get(path).tag;
   const isFile = body instanceof Blob;
@@ -150,14 +176,16 @@ async function send(method, path, body, token, signal) {
       cache: "no-store", credentials: "omit", signal: signal ?? AbortSignal.timeout(isFile ? FILE_DEADLINE : DEADLINE),
     });
   } catch {
-    throw new ApiError(0, NO_RESPONSE);
+    throw noResponse(method);
   }
   // The header has whole seconds, rounded down.
   clockOffset = Date.parse(answer.headers.get("Date")) + 1000 - Date.now() || 0;
   if (answer.ok || answer.status === NOT_MODIFIED) return answer;
-  const said = await answer.json().catch(() => ({}));
-  const text = typeof said.error === "string" ? said.error : JSON.stringify(said.error ?? said);
-  throw new ApiError(answer.status, text, said);
+  const { error, reason, field } = await answer.json().catch(() => null) ?? {};
+  const message = typeof error === "string" ? withoutAdviceForPrograms(error) : statusInWords(answer.status);
+  // The node asks for a retry only if it has changed nothing.
+  const isUncertain = method !== "GET" && [500, 502, 503, 504].includes(answer.status) && !answer.headers.has("Retry-After");
+  throw new ApiError(answer.status, message, { reason, field, isUncertain });
 }
 
 // ---- what is on screen --------------------------------------------------------------------------
@@ -165,6 +193,7 @@ async function send(method, path, body, token, signal) {
 /** Everything that one view asks for again and again; over when another takes its place. */
 export class Live {
   #over = false;
+  #refreshes = 0;
   #wake = new Set();
   #ends = [];
   #seen = () => { if (!document.hidden) this.refresh(); };
@@ -180,42 +209,47 @@ export class Live {
     for (const end of this.#ends.splice(0)) end();
   }
 
+  get isOver() { return this.#over; }
+
   /** Calls `end` when another view takes the place of this one. */
   atEnd(end) {
     this.#ends.push(end);
   }
 
-  /** Asks for everything at once, as somebody has just changed something. */
+  /** Asks for everything at once, and draws it even if it is the same, because the page's own state may have changed. */
   refresh() {
+    this.#refreshes++;
     for (const wake of this.#wake) wake();
     this.#wake.clear();
   }
 
   /**
    * Gives what `ask` promises to `show`, again and again while the tab is seen, one question at a
-   * time. An error of 404 is final and goes to `gone`; of any other the banner tells, and what
-   * was shown stays. `period`: milliseconds between an answer and the next question.
+   * time. The node's 403 or 404 is final and goes to `gone`. The banner shows any other error, and the
+   * view stays. `period`: milliseconds between an answer and the next question.
    */
   async watch(ask, show, gone = (error) => noted(ask, error.message), period = PERIOD) {
-    let shown = null;
+    let shown = {};
     while (!this.#over) {
+      const refreshes = this.#refreshes;
       if (!document.hidden) {
         try {
           const answer = await ask();
           if (this.#over) return;
           // What has not changed needs no work, and screen readers no second reading.
-          const text = JSON.stringify(answer);
+          const text = answer === shown.answer ? shown.text : JSON.stringify(answer);
           noted(ask, "");
-          if (text !== shown) show(answer);
-          shown = text;
+          if (text !== shown.text || refreshes !== shown.refreshes) show(answer);
+          shown = { answer, text, refreshes };
         } catch (error) {
           if (this.#over || error.status === 401) return;
           if (!(error instanceof ApiError)) throw error;
-          if (error.status === 404) return gone(error);
+          if (["forbidden", "not_found"].includes(error.reason)) return gone(error);
           noted(ask, `${error.message}. Retrying.`);
         }
       }
-      await this.#pause(period);
+      // A response that was on its way during a refresh may be from before the change.
+      if (refreshes === this.#refreshes) await this.#pause(period);
     }
   }
 

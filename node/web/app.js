@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame: who is logged in, which view the address asks for, and what is said at its edges.
 
-import { learnRole, Live, reports } from "./api.js";
+import { learnRole, Live, path, reports } from "./api.js";
 import { showArtifact } from "./artifacts.js";
 import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
 import { DOTS } from "./controls.js";
-import { say } from "./dialog.js";
+import { closeDialogs, failureText, say } from "./dialog.js";
 import { button, decoded, h, icon, link, morph } from "./dom.js";
 import { showEvents } from "./events.js";
 import { showGroup, showGroups } from "./groups.js";
@@ -56,8 +56,8 @@ const who = document.querySelector(".who");
 let live = null;
 
 function route() {
-  leaveView();
   const invitation = readInvitation(location.hash);
+  leaveView(session.open && !invitation);
   if (location.hash.startsWith("#/login")) history.replaceState(null, "", location.pathname);
   if (invitation || !session.open) return askToLogIn({ invitation });
   const [name, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
@@ -83,7 +83,7 @@ function route() {
   }
   const [heading, beside, actions] = [...main.firstChild.children].slice(-3);
   document.title = `${heading.textContent} - Shaken Fist`;
-  const tools = { live, say, rename, offer, act, changed };
+  const tools = { live, say, rename, offer, act, changed, go };
   (rest.length > 0 ? view.one : view.show)(place, tools, ...rest);
   if (isOtherTab) place.querySelector(".tabs [aria-current]")?.focus();
   return null;
@@ -94,7 +94,7 @@ function route() {
       await what();
       changed(done);
     } catch (error) {
-      say(error.message, true);
+      say(failureText(error), true);
       tools.live.refresh();
     }
   }
@@ -103,6 +103,11 @@ function route() {
   function changed(text) {
     say(text);
     tools.live.refresh();
+  }
+
+  /** Leads to the result of a dialog, unless the user has turned to something else while it was pending. */
+  function go(...segments) {
+    if (!tools.live.isOver && !document.querySelector("dialog[open]")) location.hash = `#${path(...segments)}`;
   }
 
   function rename(text, state) {
@@ -117,9 +122,9 @@ function route() {
   }
 }
 
-function leaveView() {
+function leaveView(isSameUser) {
   live?.end();
-  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  closeDialogs(isSameUser);
   // A warning about a new object must outlast the step to its view. Its source is a path, and it expires by itself.
   for (const source of notes.keys()) if (typeof source !== "string" || !session.open) notes.delete(source);
   note();
@@ -139,7 +144,7 @@ function frame(current) {
 }
 
 function askToLogIn(options) {
-  leaveView();
+  leaveView(false);
   nav.hidden = who.hidden = true;
   showLogIn(main, route, options);
 }
@@ -156,7 +161,7 @@ function note(source, text) {
 }
 
 reports.onNote = note;
-reports.onLost = () => askToLogIn({ why: "Your session has expired. Open your invitation link again, or enter your key." });
+reports.onLost = (why) => askToLogIn({ why });
 onLogOutElsewhere(route);
 addEventListener("hashchange", route);
 // The address belongs to the views.

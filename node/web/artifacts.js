@@ -20,7 +20,7 @@ export function progressOf(artifact) {
 }
 
 export function showArtifact(place, tools, ref) {
-  const { live, say, rename, offer } = tools;
+  const { live, say, rename, offer, go } = tools;
   const top = h("div");
   morph(place, top, eventsOf(live, "artifacts", ref));
   // Only the owner of a shared artifact can change it.
@@ -43,7 +43,7 @@ export function showArtifact(place, tools, ref) {
   async function remove({ uuid }, name) {
     if (!await confirm("Delete", name, "Existing instances keep their disks.", () => call("DELETE", path("artifacts", uuid)))) return;
     say(`Deleted ${name}`);
-    location.hash = "#/images";
+    go("images");
   }
 }
 

@@ -2,48 +2,53 @@
 // This module applies one change to several objects, and shows the result for each.
 
 import { Live } from "./api.js";
-import { inform } from "./dialog.js";
+import { failureText, inform } from "./dialog.js";
 import { badge, h, morph, table } from "./dom.js";
 import { fullName } from "./list.js";
 
 /**
  * Returns a `submit` for ask() that calls `change(item, form, signal)` for each of the `items`, at most `parallel` at once.
  * If any fails, its error has a table of the results, and another call repeats only the failed ones. After Cancel, it
- * begins no further item, and its error says what was done.
- * Its property `results` has { item, isDone, made, error } for each item, where `made` is what `change` has returned.
+ * begins no further item. The `summary` of its error says what was done.
+ * The user may change the form before a retry, so `describe(form)` says what the items of one attempt get.
+ * Its property `results` has { item, isDone, made, got, error } for each item, where `made` is what `change` has returned.
  */
-export function forEach(items, change, parallel = 1) {
+export function forEach(items, change, { parallel = 1, describe } = {}) {
   const results = items.map((item) => ({ item, isDone: false }));
   const doneOnes = () => results.filter(({ isDone }) => isDone);
   return Object.assign(submit, { results });
 
   async function submit(form, signal, report) {
     const waiting = results.filter(({ isDone }) => !isDone);
+    const got = describe?.(form);
     const work = async () => {
       while (waiting.length > 0 && !signal?.aborted) {
         const result = waiting.shift();
         if (items.length > 1) report?.("Done", doneOnes().length, items.length, String);
         Object.assign(result, await change(result.item, form, signal)
-          .then((made) => ({ isDone: true, made, error: null }), (error) => ({ error })));
+          .then((made) => ({ isDone: true, made, got, error: null }), (error) => ({ error })));
       }
     };
     await Promise.all(Array.from({ length: parallel }, work));
+    if (doneOnes().length === items.length) return;
     const failed = results.filter(({ error }) => error);
     if (items.length === 1 && failed.length > 0) throw failed[0].error;
-    if (signal?.aborted) {
-      const names = doneOnes().map(({ item }) => fullName(item)).join(", ");
-      const failures = failed.slice(0, 3).map(({ item, error }) => ` ${fullName(item)}: ${error.message}.`).join("");
-      throw new Error(`Cancelled after ${doneOnes().length} of ${items.length}. Done: ${names || "none"}.${failures}`);
-    }
-    if (failed.length === 0) return;
-    throw Object.assign(new Error(`${failed.length} of ${items.length} failed. A retry repeats only the failed ones.`),
-      { details: resultTable(results) });
+    const names = doneOnes().map(({ item }) => fullName(item)).join(", ");
+    const failures = failed.filter(({ error }) => error.name !== "AbortError").slice(0, 3)
+      .map(({ item, error }) => ` ${fullName(item)}: ${failureText(error).replace(/\.$/, "")}.`).join("");
+    throw Object.assign(new Error(`${failed.length} of ${items.length} failed. A retry repeats only the failed ones.`), {
+      details: resultTable(results),
+      summary: `Cancelled after ${doneOnes().length} of ${items.length}. Done: ${names || "none"}.${failures}`,
+    });
   }
 }
 
 // A result may also have its own `word`, a reason `why` it was skipped, and the present `state` of its object.
-const failureOf = ({ error, state }) => error?.message ?? state?.error_message;
-const wordFor = (result) => (failureOf(result) ? "failed" : result.word ?? (result.isDone ? "done" : "skipped"));
+const failureOf = ({ error, state }) => (error ? failureText(error) : state?.error_message);
+function wordFor(result) {
+  if (failureOf(result)) return result.error?.isUncertain ? "unknown" : "failed";
+  return result.word ?? (result.isDone ? "done" : "skipped");
+}
 
 /** Returns "28 done, 2 failed". */
 function summaryOf(results) {
@@ -57,6 +62,7 @@ function resultTable(results) {
   return h("div", { class: "results", tabindex: 0 }, table("Results", [
     ["Name", (one) => fullName(one.item)],
     ["Result", cell],
+    results.some(({ got }) => got) && ["Received", ({ got }) => got],
     results.some(({ state }) => state) && ["State", ({ state }) => state && badge(state.status ?? state.state)],
   ].filter(Boolean), results.toSorted((one, other) => rank(one) - rank(other)), ({ item }) => item.uuid ?? fullName(item)));
 }

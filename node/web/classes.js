@@ -18,32 +18,39 @@ export const chooseClass = (choice) => remember(item(), choice);
  * either has changed. Until the classes are known, a chosen one includes nothing.
  */
 export function makeClassFilter(live, onchange) {
-  let spaces = new Map();
+  let [spaces, known, choice] = [new Map(), "", chosenClass()];
   const select = h("select", { name: "class", "aria-label": "Class", hidden: true, onchange: () => {
-    chooseClass(JSON.parse(select.value));
+    choose(JSON.parse(select.value));
     onchange();
   } });
   if (session.managesOthers) live.watch(() => get("/auth/namespaces"), learn, undefined, PERIOD);
   return { select, includes };
 
+  function choose(wanted) {
+    choice = wanted;
+    chooseClass(choice);
+  }
+
   function learn(found) {
+    // `onchange` may refresh the view, which calls this again.
+    if (known === JSON.stringify(found)) return;
+    known = JSON.stringify(found);
     spaces = new Map(found.map((one) => [one.name, one]));
     const parents = found.filter(({ name, budget }) => budget && (session.isAdmin || name === session.namespace));
     const choices = [["All namespaces", {}], [`Only ${session.namespace}`, { isOwn: true }],
       ...parents.map(({ name }) => [`Class ${name}`, { parent: name }])];
-    morph(select, choices.map(([text, choice]) => h("option", { value: JSON.stringify(choice) }, text)));
+    morph(select, choices.map(([text, one]) => h("option", { value: JSON.stringify(one) }, text)));
     select.value = JSON.stringify(chosenClass());
     select.hidden = parents.length === 0;
     // The chosen class may have ended.
     if (select.hidden || !select.value) {
-      chooseClass({});
+      choose({});
       select.selectedIndex = 0;
     }
     onchange();
   }
 
   function includes({ name, parent = spaces.get(name)?.parent }) {
-    const choice = chosenClass();
     return choice.isOwn ? name === session.namespace : !choice.parent || parent === choice.parent;
   }
 }

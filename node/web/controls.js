@@ -6,8 +6,11 @@ import { session } from "./session.js";
 
 export const DOTS = "M3 8h.01M8 8h.01M13 8h.01";
 
+const isSecondClick = ({ detail }) => detail === 2;
+
 /** Returns a button that changes something, or false for a read-only key. */
-export const action = (text, onclick, props) => session.mayChange && button(text, onclick, { key: text, ...props });
+export const action = (text, onclick, props) =>
+  session.mayChange && button(text, (event) => isSecondClick(event) || onclick(event), { key: text, ...props });
 
 /** Returns a button that opens a menu of rare and dangerous `items`. With `about`, it is a small button for that row of a list. */
 export function menu(items, about) {

@@ -4,9 +4,11 @@
 import { call, get, getAll, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, field, h, morph, tick } from "./dom.js";
+import { wrongField } from "./errors.js";
 import { chosenPorts, floatingFields } from "./floating.js";
-import { imageTiles } from "./image_tiles.js";
+import { exactNameOf, imageTiles } from "./image_tiles.js";
 import { leftOf, leftInWords } from "./limits.js";
+import { fullName } from "./list.js";
 import { checkFields, checkRoom, chosenCheck } from "./members.js";
 import { FLOATING } from "./networks.js";
 import { keepSshKey, lastSshKey, session } from "./session.js";
@@ -21,10 +23,15 @@ const LEAST_MEMORY = 128;
 export function createInstance(tools, image) {
   const keyHint = "Without a key, a console password is generated";
   return create(tools, { title: "Create an instance", kind: "instances", image, keyHint }, async (body) => {
-    const made = await call("POST", "/instances", { ...body, password: !body.ssh_key && !body.windows });
-    if (made.password) session.passwords.set(made.uuid, made.password);
+    const made = await call("POST", "/instances", { ...body, password: !body.ssh_key && !body.windows, unique_name: true });
+    keepPassword(made);
     return made;
   });
+}
+
+/** A first password is older than any snapshot of its instance. */
+export function keepPassword({ uuid, password }) {
+  if (password) session.passwords.set(uuid, { text: password, since: 0 });
 }
 
 /** The same for a group. */
@@ -35,14 +42,15 @@ export function createGroup(tools) {
       "Spread across the nodes and named after the group: web-1, web-2, …"), checkFields()];
   };
   return create(tools, { title: "Create a group", kind: "groups", more, keyHint: "Authorized on all members of the group" },
-    async ({ name, namespace, ...instance }, elements) => {
+    async ({ name, namespace, ...instance }, elements, signal) => {
       const request = { name, namespace, keep: Number(elements.keep.value), ready: chosenCheck(elements), instance };
       await checkRoom(request);
+      signal.throwIfAborted();
       return call("POST", "/groups", request);
     });
 }
 
-async function create({ say }, form, send) {
+async function create({ say, live, go }, form, send) {
   const lists = [getAll("/networks"), getAll("/instances"), get("/images?all=true"), get("/auth/namespaces"), get("/devices")];
   const [networks, instances, images, all, devices] = await Promise.all(lists.map((list) => list.catch((error) => {
     say(error.message, true);
@@ -51,19 +59,18 @@ async function create({ say }, form, send) {
   const spaces = all.filter((one) => one.name === session.namespace || session.governs(one));
   const found = { networks, instances, images, devices, spaces, space: await spaceOf(session.namespace) };
   let made = null;
-  const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }) => {
-    const body = bodyOf(elements);
-    if (form.kind === "instances") checkNameIsFree(instances, body);
-    made = await send(body, elements);
+  const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }, signal) => {
+    // In another namespace, the name alone may mean another image.
+    const isElsewhere = (elements.namespace?.value ?? session.namespace) !== session.namespace;
+    const image = isElsewhere && images.find(({ name }) => name === elements.image.value);
+    const body = bodyOf(elements, image ? exactNameOf(image) : undefined);
+    made = await send(body, elements, signal);
     keepSshKey(made.namespace, body.ssh_key);
   });
-  if (done) location.hash = `#${path(form.kind, made.uuid)}`;
-}
-
-/** The API allows two instances of one name, but people cannot tell them apart. */
-export function checkNameIsFree(instances, { name, namespace = session.namespace }) {
-  const isTaken = instances.some((one) => one.name === name && one.namespace === namespace);
-  if (isTaken) throw new Error(`An instance named ${name} already exists.`);
+  live.refresh();
+  if (!done) return;
+  say(`Created ${fullName(made)}`);
+  go(form.kind, made.uuid);
 }
 
 const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ limits: {} }));
@@ -157,11 +164,11 @@ export function bodyOf(elements, image = elements.image.value) {
   const disk = [...elements.name.form.querySelectorAll(".disk")]
     .map((row) => row.querySelectorAll("input")).map(([source, size]) => diskOf(source.value, size));
   const base = image || value("url");
-  if (!base && !value("size")) throw new Error("Enter the URL of an image, or the size of a blank disk.");
+  if (!base && !value("size")) throw wrongField("url", "Enter the URL of an image, or the size of a blank disk.");
   // The node sizes a first disk that is only an image.
   if (value("size")) disk.unshift(diskOf(base, elements.size));
   const nic = { network_uuid: value("network"), float: elements.float.checked, address: value("address") || undefined };
-  if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("Select a network to assign an address.");
+  if (!nic.network_uuid && (nic.float || nic.address)) throw wrongField("network", "Select a network to assign an address.");
   if (nic.float) Object.assign(nic, { open_ports: chosenPorts(elements), from: value("from") || undefined });
   return {
     name: value("name"), cpus: Number(value("cpus")), memory: readSize(elements.memory), image: value("size") ? null : base, disk,

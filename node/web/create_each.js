@@ -24,10 +24,12 @@ export async function createForEach(spaces, { live, say }) {
   const chosenImage = () => images.find(({ name }) => name === fields.querySelector("[name=image]:checked").value);
   fields.querySelector(".tiles").after(sharing);
   offerSharing();
-  let results = [];
+  let wanted = {}; // the request of the present attempt, and the instances that have its name already
+  const run = forEach(spaces.map(({ name }) => ({ name })), createIn,
+    { describe: ({ elements }) => `${wanted.body.name} (${chosenImage()?.name ?? (elements.url.value || "blank disk")})` });
   const done = await ask(`An instance for ${spaces.length > 1 ? "each of " : ""}${named(spaces, "namespace")}`, fields, "Create", submit);
   live.refresh();
-  if (done) await showResults("Instances", results, INSTANCE_STATES);
+  if (done) await showResults("Instances", run.results, INSTANCE_STATES);
 
   function offerSharing() {
     sharing.hidden = !canBeShared(chosenImage());
@@ -38,13 +40,16 @@ export async function createForEach(spaces, { live, say }) {
     const image = chosenImage();
     const body = bodyOf(elements, image && exactNameOf(image));
     if (canBeShared(image) && elements.share.checked) await call("POST", path("artifacts", image.artifact_uuid, "share"));
-    const namesakes = (await getAll("/instances")).filter(({ name, status }) => name === body.name && status !== "deleting");
-    const namesakeIn = ({ namespace }) => namesakes.find((one) => one.namespace === namespace);
-    const run = forEach(spaces.map(({ name }) => ({ ...body, namespace: name })),
-      async (wanted) => namesakeIn(wanted) ?? await call("POST", "/instances", wanted));
-    results = run.results;
-    for (const result of results) result.word = namesakeIn(result.item) ? "already existed" : "created";
+    wanted = { body, namesakes: (await getAll("/instances")).filter(({ name, status }) => name === body.name && status !== "deleting") };
     await run(form, ...progress);
+  }
+
+  async function createIn(space) {
+    const result = run.results.find(({ item }) => item === space);
+    // After a lost response, the namesake may be from this very request.
+    const namesake = !result.error?.isUncertain && wanted.namesakes.find(({ namespace }) => namespace === space.name);
+    result.word = namesake ? "already existed" : "created";
+    return namesake || call("POST", "/instances", { ...wanted.body, namespace: space.name, unique_name: true });
   }
 }
 

@@ -45,14 +45,23 @@ function nodes(children) {
 export function morph(parent, ...children) {
   const keyed = new Map();
   for (const child of parent.children) if (child.dataset.key) keyed.set(child.dataset.key, child);
+  const all = nodes(children);
+  // If the obsolete ones stayed until the end, all that follow them would have to move.
+  const keys = new Set(all.map((one) => one.dataset?.key));
+  for (const [key, child] of keyed) if (!keys.has(key)) child.remove();
   let at = parent.firstChild;
-  for (const wanted of nodes(children)) {
+  for (const wanted of all) {
     const key = wanted.dataset?.key;
     const old = key ? keyed.get(key) : at;
     keyed.delete(key); // Of two with one key the second is new.
     if (old && !(!key && old.dataset?.key) && alike(old, wanted)) {
-      if (old !== at) parent.insertBefore(old, at);
-      else at = at.nextSibling;
+      if (old === at || old.contains(document.activeElement)) {
+        // An element loses the focus if it is moved, so those before it move instead.
+        while (at !== old) at = moveToEnd(at);
+        at = at.nextSibling;
+      } else {
+        parent.insertBefore(old, at);
+      }
       become(old, wanted);
     } else {
       parent.insertBefore(wanted, at);
@@ -63,6 +72,13 @@ export function morph(parent, ...children) {
     at.remove();
     at = next;
   }
+}
+
+/** Returns the node that has followed `node`. */
+function moveToEnd(node) {
+  const next = node.nextSibling;
+  node.parentNode.append(node);
+  return next;
 }
 
 function alike(old, wanted) {

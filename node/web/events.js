@@ -29,7 +29,8 @@ export function eventsOf(live, kind, ref) {
     if (parent) query.set("children", true);
     return get(`/events?${query}`);
   };
-  live.watch(ask, (events) => morph(place, eventList(events, !ref)), () => morph(place, "The events are no longer available."));
+  live.watch(ask, (events) => morph(place, eventList(events, !ref)),
+    (error) => morph(place, error.status === 403 ? error.message : "The events are no longer available."));
   return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
 }
 

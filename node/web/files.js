@@ -4,7 +4,7 @@
 import { hasReadyAgent } from "./agent.js";
 import { confirm, withProgress } from "./dialog.js";
 import { button, bytes, h, icon, loading, morph, table, time } from "./dom.js";
-import { checkSize, findExisting, getFile, joinPath, listDirectory, MAX_ENTRIES, MAX_FILE_SIZE, putFile } from "./guest_files.js";
+import { checkSize, findExisting, getFile, joinPath, listDirectory, MAX_ENTRIES, MAX_FILE_SIZE, putFiles } from "./guest_files.js";
 import { firstStep, fullName, named } from "./list.js";
 import { session } from "./session.js";
 
@@ -103,7 +103,7 @@ async function upload(instance, directory, files, { say }) {
     progress.report("Checking the directory");
     const { existing, links } = await findExisting(instance, directory, files, progress.signal);
     if (existing.length > 0 && !await confirm("Replace", named(existing, "file"), describeLoss(existing, links), () => {})) return;
-    for (const file of files) await putFile(instance, directory, file, existing.includes(file), progress);
+    await putFiles(instance, directory, files, existing, progress);
     say(`Uploaded ${named(files, "file")}`);
   });
 }

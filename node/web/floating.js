@@ -4,6 +4,8 @@
 import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { field, h } from "./dom.js";
+import { asShown, askEdit, isEdited } from "./edits.js";
+import { wrongField } from "./errors.js";
 
 export const sourcesField = (sources) =>
   field("Allowed sources", "from", { autocomplete: "off", value: sources?.join(", "), placeholder: "all" },
@@ -18,7 +20,7 @@ export const floatingFields = () => [portsField({}), sourcesField(null)];
 /** The node would open all ports for a request without them, because the original's clients send such requests. */
 export function chosenPorts(elements) {
   const ports = elements.ports.value.trim();
-  if (!ports) throw new Error("Enter the ports to open at the floating address, for example 22,443, or all.");
+  if (!ports) throw wrongField("ports", "Enter the ports to open at the floating address, for example 22,443, or all.");
   return ports;
 }
 
@@ -31,12 +33,21 @@ export function admittedAt({ open_ports: ports, from }) {
 export const floatingAddressOf = (nic) => nic.floating &&
   [h("span", { class: "line figure" }, nic.floating), h("span", { class: "line none" }, admittedAt(nic))];
 
-/** Asks which ports are to be open at the floating address of `nic`, and to whom. Adds the address if it has none. */
+const float = (nic, request) => call("POST", path("interfaces", nic.uuid, "float"), request);
+
+export async function addFloatingAddress(nic, { changed }) {
+  const done = await ask("Add a floating address", [portsField({ autofocus: true }), sourcesField(null)], "Add", ({ elements }) =>
+    float(nic, { ports: chosenPorts(elements), from: elements.from.value.trim() || undefined, expect: false }));
+  if (done) changed("Added a floating address");
+}
+
+/** Asks which ports are to be open at the floating address of `nic`, and to whom. */
 export async function askOpenPorts(nic, { changed }) {
-  const value = nic.floating ? nic.open_ports?.join(", ") ?? "all" : "";
-  const [title, verb] = nic.floating ? [`Open ports of ${nic.floating}`, "Save"] : ["Add a floating address", "Add"];
-  const done = await ask(title, [portsField({ autofocus: true, value }), sourcesField(nic.from)], verb, ({ elements }) =>
-    call("POST", path("interfaces", nic.uuid, "float"),
-      { ports: chosenPorts(elements), from: elements.from.value.trim() || (nic.from && "all") }));
-  if (done) changed(nic.floating ? `Updated the open ports of ${nic.floating}` : "Added a floating address");
+  const fields = [portsField({ autofocus: true, value: nic.open_ports?.join(", ") ?? "all" }), sourcesField(nic.from)];
+  const done = await askEdit(`Open ports of ${nic.floating}`, fields, "Save", ({ elements }) => float(nic, {
+    ports: isEdited(elements.ports) ? chosenPorts(elements) : undefined,
+    from: isEdited(elements.from) ? elements.from.value.trim() || "all" : undefined,
+    expect: asShown(nic, "floating", "open_ports", "from"),
+  }));
+  if (done) changed(`Updated the open ports of ${nic.floating}`);
 }

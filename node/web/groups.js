@@ -5,8 +5,9 @@ import { call, get, getAll, path } from "./api.js";
 import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { createGroup } from "./create.js";
-import { ask, confirm } from "./dialog.js";
+import { confirm } from "./dialog.js";
 import { badge, copyable, facts, field, h, link, morph, table } from "./dom.js";
+import { asShown, askEdit, isEdited } from "./edits.js";
 import { eventsOf } from "./events.js";
 import { imageOf, sizeOf } from "./instances.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
@@ -51,7 +52,8 @@ export function showGroups(place, tools) {
 function menuItems(group, tools) {
   const replace = async (verb, object, route) =>
     await confirm(verb, object, "Instances are replaced one at a time. All data on their disks will be lost.",
-    () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Updating group ${fullName(group)}`);
+    () => call("POST", path("groups", group.uuid, route), { expect: asShown(group, "instance") })) &&
+      tools.changed(`Updating group ${fullName(group)}`);
   return [
     action("Publish a port", () => publish(path("groups", group.uuid, "ports"), tools)),
     action("Change the health check", () => changeCheck(group, tools)),
@@ -98,8 +100,8 @@ const wholeRequest = ({ name, keep, surge, ready, instance, metadata, published 
 
 async function changeCheck(group, { changed }) {
   const { uuid, ready } = group;
-  const done = await ask(`Health check of ${fullName(group)}`, checkFields(ready), "Save", ({ elements }) =>
-    call("POST", path("groups", uuid), { ready: chosenCheck(elements, ready) }));
+  const done = await askEdit(`Health check of ${fullName(group)}`, checkFields(ready), "Save", ({ elements }) =>
+    call("POST", path("groups", uuid), { ready: chosenCheck(elements, ready), expect: { ready } }));
   if (done) changed(`Updated the health check of ${fullName(group)}`);
 }
 
@@ -107,10 +109,11 @@ async function resize(group, { changed }) {
   const [{ uuid, keep }, name] = [group, fullName(group)];
   const number = field("Instances", "keep", { type: "number", min: 0, max: 500, required: true, autofocus: true, value: keep },
     "Scaling down deletes instances and their disks");
-  const done = await ask(`How many instances of ${name}?`, number, "Save", async ({ elements }) => {
+  const done = await askEdit(`How many instances of ${name}?`, number, "Save", async ({ elements }, signal) => {
     const wanted = Number(elements.keep.value);
     if (wanted > keep) await checkRoom({ ...wholeRequest(group), keep: wanted }, uuid);
-    await call("POST", path("groups", uuid), { keep: wanted });
+    signal.throwIfAborted();
+    await call("POST", path("groups", uuid), { keep: wanted, expect: { keep } });
   });
   if (done) changed(`Updating group ${name}`);
 }
@@ -122,20 +125,23 @@ async function change(group, { changed }) {
     field("Image", "base", { autocomplete: "off", autofocus: true, value: first.base }),
     field("CPUs", "cpus", { type: "number", min: 1, required: true, value: instance.cpus }),
     sizeField("Memory", "memory", "M", { required: true, value: instance.memory })];
-  const done = await ask(`Change the instances of ${name}`, fields, "Replace", async ({ elements: { base, cpus, memory } }) => {
+  const done = await askEdit(`Change the instances of ${name}`, fields, "Replace", async ({ elements }, signal) => {
+    const { base, cpus, memory } = elements;
     const disk = [{ ...first, base: base.value.trim() || null }, ...others];
-    const wanted = { cpus: Number(cpus.value), memory: readSize(memory), disk };
+    const wanted = { ...isEdited(cpus) && { cpus: Number(cpus.value) }, ...isEdited(memory) && { memory: readSize(memory) },
+      ...isEdited(base) && { disk } };
     await checkRoom({ ...wholeRequest(group), instance: { ...instance, ...wanted } }, uuid);
-    await call("POST", path("groups", uuid), { instance: wanted });
+    signal.throwIfAborted();
+    await call("POST", path("groups", uuid), { instance: wanted, expect: { instance } });
   }, true);
   if (done) changed(`Updating group ${name}`);
 }
 
-async function remove(groups, { changed }) {
+async function remove(groups, { changed, go }) {
   const names = named(groups, "group");
   const done = await confirm("Delete", names, [nameList(groups), "This also deletes all members and the data on their disks."],
     forEach(groups, ({ uuid }) => call("DELETE", path("groups", uuid))));
   if (!done) return;
   changed(`Deleted ${names}`);
-  location.hash = "#/groups";
+  go("groups");
 }

@@ -2,7 +2,7 @@
 // Lists, writes and reads the files of a guest, through its agent. The scripts also run in BusyBox.
 
 import { awaitOperation, runScript } from "./agent.js";
-import { call, download, path } from "./api.js";
+import { call, download, path, randomHex } from "./api.js";
 import { bytes } from "./dom.js";
 import { withUpload } from "./upload.js";
 
@@ -84,9 +84,26 @@ async function putAsBlob(instance, file, target, name, progress) {
     .finally(() => call("DELETE", path("artifacts", artifact.uuid)).catch(() => {}));
 }
 
-/** The file gets its name only when it is complete. `progress` is that of withProgress(). */
-export async function putFile(instance, directory, file, mayReplace, progress) {
-  const name = `for-instance-${crypto.getRandomValues(new Uint32Array(2)).join("")}`;
+/** Those of the `files` that are `replaceable` may exist. `progress` is that of withProgress(). An error says which have arrived. */
+export async function putFiles(instance, directory, files, replaceable, progress) {
+  for (const [index, file] of files.entries()) {
+    const name = `for-instance-${randomHex(8)}`;
+    try {
+      progress.signal.throwIfAborted();
+      await putFile(instance, directory, { file, name }, replaceable.includes(file), progress);
+    } catch (error) {
+      const names = (some) => some.map((one) => one.name).join(", ");
+      const arrived = index > 0 ? ` Uploaded: ${names(files.slice(0, index))}. Not uploaded: ${names(files.slice(index))}.` : "";
+      if (error.name === "AbortError" && !arrived) throw error;
+      const why = error.name === "AbortError" ? "cancelled" : error.message.replace(new RegExp(`\\.?${name}`, "g"), () => file.name);
+      const message = `${file.name}: ${why.replace(/\.$/, "")}.${arrived}`;
+      throw Object.assign(new Error(message), arrived && { summary: message });
+    }
+  }
+}
+
+/** The file has the temporary `name` until it is complete. */
+async function putFile(instance, directory, { file, name }, mayReplace, progress) {
   const part = joinPath(directory, `.${name}`);
   const target = { path: part, mode: "0600" };
   const operation = file.size > MAX_INLINE_SIZE ? await putAsBlob(instance, file, target, name, progress)

@@ -92,8 +92,9 @@ async function fetchImage({ changed }) {
 async function remove(images, { changed, say }) {
   if (images.length === 0) return say("Cannot delete: none of the selected images is stored in your namespace");
   const groups = images.filter((one) => !["short_name", "url"].includes(one.kind)).flatMap((one) => one.groups);
-  const snapshots = (await get("/named-snapshots")).filter((one) => images.some((image) => image.artifact_uuid === one.artifact_uuid));
-  const done = await confirm("Delete", named(images, "image"),
+  const snapshots = (await get("/named-snapshots").catch((error) => { say(error.message, true); }))
+    ?.filter((one) => images.some((image) => image.artifact_uuid === one.artifact_uuid));
+  const done = snapshots && await confirm("Delete", named(images, "image"),
     [nameList(images), snapshotLoss(snapshots), "Existing instances keep their disks.",
       groups.length > 0 && ` These groups will be unable to create new members: ${groups.join(", ")}.`],
     forEach(images, (one) => call("DELETE", path("artifacts", one.artifact_uuid))));

@@ -47,14 +47,14 @@ const TABS = {
   events: { title: "Events" },
 };
 
-/** The view of an instance. Its `part` is a tab, "console" or "screen". */
-export function showInstance(place, tools, ref, part) {
-  if (part === "console" || part === "screen") return showStream(place, tools, ref, part);
+/** The view of an instance. Its `part` is a tab, "console" or "screen". See showStream() for `name`. */
+export function showInstance(place, tools, ref, part, name) {
+  if (part === "console" || part === "screen") return showStream(place, tools, ref, part, name);
   const { live, rename, offer } = tools;
   const tab = Object.hasOwn(TABS, part) ? TABS[part] : TABS.overview;
   const [problem, now, once] = [h("div"), h("div", null, tab !== TABS.events && loading()), h("div")];
-  const links = Object.entries(TABS).map(([name, one]) => one.title &&
-    h("a", { href: `#${path("instances", ref, name)}`, "aria-current": (one === tab || name === tab.under) && "page" }, one.title));
+  const links = Object.entries(TABS).map(([key, one]) => one.title &&
+    h("a", { href: `#${path("instances", ref, key)}`, "aria-current": (one === tab || key === tab.under) && "page" }, one.title));
   morph(place, h("nav", { class: "tabs", "aria-label": "Parts of the instance" }, links), problem,
     h("div", { class: tab === TABS.overview && "columns" }, now, once), tab === TABS.events && eventsOf(live, "instances", ref));
   place.querySelector("[aria-current]").scrollIntoView({ block: "nearest", inline: "center" });

@@ -5,7 +5,8 @@ import { call, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { field, h, link, table } from "./dom.js";
-import { askOpenPorts, floatingAddressOf } from "./floating.js";
+import { asShown } from "./edits.js";
+import { addFloatingAddress, askOpenPorts, floatingAddressOf } from "./floating.js";
 
 export const isOnLan = (nic, networks) => networks.some(({ uuid, bridge }) => bridge && uuid === nic.network_uuid);
 
@@ -17,7 +18,9 @@ export function interfacesOf(instance, networks, tools) {
     const options = networks.filter((one) => one.namespace === instance.namespace)
       .map(({ uuid, name }) => h("option", { value: uuid }, name));
     const done = await ask("Add an interface", field("Network", "network", { tag: "select", required: true, options }), "Add",
-      (form) => call("POST", path("instances", instance.uuid, "interfaces"), { network: { network_uuid: form.elements.network.value } }));
+      // The condition keeps a retry from adding a second one.
+      ({ elements }) => call("POST", path("instances", instance.uuid, "interfaces"),
+        { network: { network_uuid: elements.network.value }, expect: asShown(instance, "interfaces") }));
     if (done) changed("Attaching the interface");
   };
   return h("section", { class: "card" }, h("h2", null, "Interfaces"),
@@ -28,7 +31,8 @@ export function interfacesOf(instance, networks, tools) {
       ["MAC", (nic) => h("code", null, nic.macaddr)],
       ["Floating address", (nic) => floatingAddressOf(nic) ?? "none"],
       ["", (nic) => nic.ipv4 && !isOnLan(nic, networks) && h("span", { class: "actions" },
-        action(nic.floating ? "Open ports" : "Add floating address", () => askOpenPorts(nic, tools), { class: "quiet" }),
+        nic.floating ? action("Open ports", () => askOpenPorts(nic, tools), { class: "quiet" })
+          : action("Add floating address", () => addFloatingAddress(nic, tools), { class: "quiet" }),
         nic.floating && action("Remove floating address", () => release(nic), { class: "quiet" }))],
     ], instance.interfaces, (nic) => nic.uuid, "No interfaces. The instance has no network access; use its console."));
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // An invitation gives a person a namespace, a quota, and a link that logs them in.
 
-import { call, get, path } from "./api.js";
-import { ask, inform } from "./dialog.js";
+import { call, get, path, randomHex } from "./api.js";
+import { ask, failureText, showOnce } from "./dialog.js";
 import { copyButton, copyable, field, h, plural, tick } from "./dom.js";
 import { asQuota, checkBudget, leftInWords, limitFields, readLimits } from "./limits.js";
 import { named } from "./list.js";
@@ -23,7 +23,8 @@ async function invite(name, { days, read_only: readOnly }, more) {
       { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, ...more });
     return { name, reach, url: linkFor(name, key, publicUrl) };
   } catch (error) {
-    return { name, failure: error.message };
+    const remedy = error.isUncertain ? " If the namespace exists, use New link in its menu." : "";
+    return { name, failure: failureText(error) + remedy };
   }
 }
 
@@ -36,16 +37,22 @@ async function inviteEach(people, inviteOne, signal, report) {
     invited.push({ person, ...await inviteOne(name) });
   }
   if (invited.length > 0) showLinks(invited);
+  // Only a complete run counts as done.
+  if (invited.length < people.length) {
+    throw Object.assign(new Error("Cancelled"), { summary: `Cancelled after ${invited.length} of ${people.length}.` });
+  }
   return invited;
 }
 
-/** A row for a spreadsheet. */
-const rowOf = ({ name, url, person }) => `${[name, url, person?.replace(/\s+/g, " ")].filter(Boolean).join("\t")}\n`;
+/** Returns a row for a spreadsheet, which would run a cell that begins like a formula. */
+const rowOf = ({ name, url, person }) =>
+  `${[name, url, person].filter(Boolean).map((cell) => cell.replace(/\s+/g, " ").replace(/^[=+@-]/, "'$&")).join("\t")}\n`;
 
 function showLinks(invited) {
   const made = invited.filter((one) => one.url);
   const reaches = new Set(made.map(({ reach }) => (reach ? reach.join(", ") || "nothing" : "everything")));
-  inform(plural(made.length, "invitation") + (made.length < invited.length ? `, ${invited.length - made.length} failed` : ""), [
+  const title = plural(made.length, "invitation") + (made.length < invited.length ? `, ${invited.length - made.length} failed` : "");
+  showOnce(title, "the links", [
     h("p", null, "Treat each link like a password. The links will not be shown again."),
     h("dl", { class: "links" }, invited.map(({ name, person, url, failure }) => [
       h("dt", null, h("strong", null, name), person && h("span", { class: "none" }, ` ${person}`)),
@@ -81,6 +88,7 @@ export async function askNewLinks(spaces, { live }) {
   await ask(`New link for ${named(spaces, "namespace")}`, [
     h("p", null, "Existing links keep working until you delete their keys."), daysField(),
     tick("It can only read", "read_only", false)], "Make link",
-  ({ elements }, ...progress) => inviteEach(spaces, (name) => invite(name, elements), ...progress));
+  ({ elements }, ...progress) =>
+    inviteEach(spaces, (name) => invite(name, elements, { key_name: `invited-${randomHex(4)}` }), ...progress));
   live.refresh();
 }

@@ -2,9 +2,10 @@
 // The quota of a namespace: what it may take in all, and what it takes. And its budget, from which it gives quotas to its children.
 
 import { call, path } from "./api.js";
-import { forEach } from "./bulk.js";
-import { ask } from "./dialog.js";
+import { forEach, showResults } from "./bulk.js";
 import { field, h, memory, plural, share } from "./dom.js";
+import { asShown, askEdit, isEdited } from "./edits.js";
+import { wrongField } from "./errors.js";
 import { nameList, named } from "./list.js";
 import { session } from "./session.js";
 import { readSize, sizeField } from "./sizes.js";
@@ -54,20 +55,32 @@ export function leftInWords(space, of = "quota") {
   return amounts.length > 0 && `Remaining ${of}: ${amounts.join(", ")}`;
 }
 
+/** Throws unless the quota of `space` has room for `more`. `controls` has the names of controls that differ from their resource. */
+export function checkQuota(space, more, controls) {
+  for (const [name, left] of Object.entries(leftOf(space))) {
+    const { say } = LIMITED[name];
+    if (more[name] > left) throw wrongField(controls[name] ?? name, `Quota exceeded: ${say(more[name])} more needed, ${say(left)} left.`);
+  }
+}
+
 /** Throws unless the budget of `parent` has room for `count` new children with these `limits`, so that no class is half invited. */
 export function checkBudget(parent, limits, count) {
   for (const [name, left] of Object.entries(leftOf(asQuota(parent)))) {
     const { say } = LIMITED[name];
     const needed = count * (name === "namespaces" ? 1 : limits[name]);
-    if (needed > left) throw Object.assign(new Error(`Budget exceeded: ${say(needed)} needed, ${say(left)} left.`), { field: name });
+    if (needed > left) throw wrongField(name, `Budget exceeded: ${say(needed)} needed, ${say(left)} left.`);
   }
 }
 
-/** The fields of the resources with these `names`. A child must have a limit for each resource in the `budget`. */
+/**
+ * The fields of the resources with these `names`. A child must have a limit for each resource in the `budget`.
+ * A limit of null differs among several namespaces.
+ */
 function fieldsOf(names, limits, budget = {}) {
   return h("div", { class: "row thirds" }, names.map((name) => {
     const { label, unit, unset = "no limit" } = LIMITED[name];
-    const props = { value: limits[name], required: name in budget, placeholder: !(name in budget) && unset };
+    const props = { value: limits[name], required: name in budget,
+      placeholder: limits[name] === null ? "varies" : !(name in budget) && unset };
     return unit ? sizeField(label, name, unit, props) : field(label, name, { type: "number", min: 0, ...props });
   }));
 }
@@ -75,30 +88,44 @@ function fieldsOf(names, limits, budget = {}) {
 /** The fields of a quota, with these `limits`. Only administrators give devices. */
 export const limitFields = (limits, budget) => fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget);
 
-/** Returns the quota or the budget in the `elements` of a form. */
-export function readLimits(elements) {
+/** Returns the quota or the budget in the `elements` of a form, as far as their controls are `isWanted`. */
+export function readLimits(elements, isWanted = () => true) {
   const readCount = ({ value }) => (value === "" ? null : Number(value));
-  return Object.fromEntries(Object.entries(LIMITED).filter(([name]) => elements[name])
+  return Object.fromEntries(Object.entries(LIMITED).filter(([name]) => elements[name] && isWanted(elements[name]))
     .map(([name, { unit }]) => [name, (unit ? readSize : readCount)(elements[name])]));
 }
 
-/** Asks for one quota for each of the `spaces`. */
+/** Sends the limits that the user has changed to the `route` "limits" or "budget". */
+function sendChanges(space, route, elements) {
+  const changes = readLimits(elements, isEdited);
+  const expect = asShown(space[route] ?? {}, ...Object.keys(changes));
+  return call("PUT", path("auth", "namespaces", space.name, route), { ...changes, expect });
+}
+
+const limitsInWords = (limits) => Object.entries(limits).map(([name, amount]) =>
+  (amount === null ? `${LIMITED[name].label}: ${LIMITED[name].unset ?? "no limit"}` : LIMITED[name].say(amount))).join(", ");
+
+/** Asks for changes to the quota of each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
-  const done = await ask(`Quota of ${named(spaces, "namespace")}`,
-    [h("p", null, nameList(spaces), "Lowering a quota does not delete anything."), limitFields(spaces[0].limits)], "Save",
-    (form, ...progress) => {
-      const limits = readLimits(form.elements);
-      return forEach(spaces, ({ name }) => call("PUT", path("auth", "namespaces", name, "limits"), limits))(form, ...progress);
-    });
+  const [first] = spaces;
+  const common = Object.fromEntries(Object.keys(LIMITED).map((name) =>
+    [name, spaces.every(({ limits }) => limits[name] === first.limits[name]) ? first.limits[name] : null]));
+  const run = forEach(spaces, async (space, { elements }) => sendChanges(space, "limits", elements),
+    { describe: ({ elements }) => limitsInWords(readLimits(elements, isEdited)) });
+  const done = await askEdit(`Quota of ${named(spaces, "namespace")}`, [
+    h("p", null, nameList(spaces), "Only the limits that you change are set. Lowering a quota does not delete anything."),
+    limitFields(common)], "Save", run);
+  if (done && new Set(run.results.map(({ got }) => got)).size > 1) showResults("Quota", run.results);
   if (done) changed(`Updated the quota of ${named(spaces, "namespace")}`);
 }
 
-export async function askBudget({ name, budget }, { changed }) {
-  const done = await ask(`Budget of ${name}`, [
+export async function askBudget(space, { changed }) {
+  const { name, budget } = space;
+  const done = await askEdit(`Budget of ${name}`, [
     h("p", null, `With a budget, ${name} can invite a class, and use and delete everything in its namespaces. `,
       "Their combined quotas must fit within the budget."),
     fieldsOf(IN_BUDGET, budget ?? {}),
     h("p", { class: "hint" }, `An empty field defaults to the quota of ${name}. Clear all fields to remove the budget.`),
-  ], "Save", ({ elements }) => call("PUT", path("auth", "namespaces", name, "budget"), readLimits(elements)));
+  ], "Save", ({ elements }) => sendChanges(space, "budget", elements));
   if (done) changed(`Updated the budget of ${name}`);
 }

@@ -4,7 +4,7 @@
 import { makeClassFilter } from "./classes.js";
 import { action, menu } from "./controls.js";
 import { button, h, loading, morph, plural, unseen } from "./dom.js";
-import { session } from "./session.js";
+import { keepForBack, session } from "./session.js";
 import { makeTagFilter, tagsOf } from "./tags.js";
 
 const PAGE = 100; // A page has this many rows.
@@ -32,30 +32,42 @@ export function makeList(place, options) {
   // Many buttons have a line of their own from the start, so that the first tick does not move the rows.
   const bar = h("div", { class: mayChoose && several.length > MAX_BESIDE_FILTER ? "actions chosen wide" : "actions chosen" });
   const rows = h("div", null, loading());
-  const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
+  const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`,
+    value: history.state?.filter, oninput: draw, onchange: () => keepForBack({ filter: filter.value }) });
   const top = h("div", { class: "tools", hidden: true }, classes?.select, tags?.select, filter, count, bar);
   let chosen = new Set();
   let all = null;
+  // Only new items or another order need these again, and no keystroke in the filter.
+  let [sorted, texts] = [null, new Map()];
   let sorting = { column: columns[0], sign: 1 };
   let most = PAGE;
   morph(place, top, rows);
   return (items, selection) => {
-    all = items;
+    [all, sorted, texts] = [items, null, new Map()];
     tags?.offer(items);
     if (selection) [chosen, filter.value] = [new Set(selection), ""];
     draw();
   };
 
-  function matching() {
-    const words = filter.value.toLowerCase().split(/\s+/);
-    const searched = columns.filter(([, , , kind]) => !kind?.isMeasured);
-    const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item)), ...tags ? tagsOf(item) : []]
-      .join(" ").toLowerCase();
+  function textOf(item) {
+    if (!texts.has(item)) {
+      const values = columns.filter(([, , , kind]) => !kind?.isMeasured).map(([, , value]) => value?.(item));
+      texts.set(item, searchable([key(item), ...values, ...tags ? tagsOf(item) : []].join(" ")));
+    }
+    return texts.get(item);
+  }
+
+  function inOrder() {
     const [, , value] = sorting.column;
-    const matches = (item) => (classes?.includes(namespaceOf(item)) ?? true) && (tags?.includes(item) ?? true) &&
-      words.every((word) => hasWord(textOf(item), word));
-    return all.filter(matches).sort((one, other) =>
-      sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
+    return all.map((item) => ({ item, value: value(item) ?? "", name: name(item) }))
+      .sort((one, other) => sorting.sign * order(one.value, other.value) || order(one.name, other.name)).map(({ item }) => item);
+  }
+
+  function matching() {
+    const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
+    sorted ??= inOrder();
+    return sorted.filter((item) => (classes?.includes(namespaceOf(item)) ?? true) && (tags?.includes(item) ?? true) &&
+      words.every((word) => hasWord(textOf(item), word)));
   }
 
   function draw() {
@@ -95,6 +107,7 @@ export function makeList(place, options) {
     const isPresent = column === sorting.column;
     const sort = () => {
       sorting = { column, sign: isPresent ? -sorting.sign : firstSign };
+      sorted = null;
       draw();
     };
     return h("th", { scope: "col", class: kind?.isMinor && "minor",
@@ -110,10 +123,15 @@ export function makeList(place, options) {
   }
 }
 
+function searchable(text) {
+  const whole = text.toLowerCase();
+  return { whole, withoutUuids: whole.replace(UUID, " ") };
+}
+
 /** A short word such as "db" occurs in many UUIDs by chance, so only the beginning of a UUID counts. */
-function hasWord(text, word) {
+function hasWord({ whole, withoutUuids }, word) {
   const keepIfTyped = (uuid) => (word.includes(uuid.slice(0, MIN_UUID_PREFIX)) ? uuid : " ");
-  return text.replace(UUID, keepIfTyped).includes(word);
+  return withoutUuids.includes(word) || (whole.includes(word) && whole.replace(UUID, keepIfTyped).includes(word));
 }
 
 /** Returns what an empty list shows: a title, a sentence, and the first step. */

@@ -34,7 +34,7 @@ export function showLogIn(place, done, { why = "", invitation = null } = {}) {
   (session.namespace ? key : namespace).focus();
   if (invitation) {
     namespace.value = invitation.namespace;
-    attempt(invitation, "This invitation has expired, or the link is incomplete. Ask for a new one.");
+    attempt(invitation, "This invitation has expired or was revoked, or the link is incomplete. Ask for a new one.");
   }
 
   function oninput({ target, data, inputType }) {

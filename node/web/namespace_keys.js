@@ -5,20 +5,28 @@ import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, table, tick, time } from "./dom.js";
+import { addOrReplace } from "./edits.js";
+import { wrongField } from "./errors.js";
 import { session } from "./session.js";
 
 const DAY = 86400; // A day has this many seconds.
+const MIN_KEY_LENGTH = 12;
 
 const isInUse = ({ namespace, name }) => namespace === session.namespace && name === session.keyName;
 
 /** The name of the key is hidden from those who do not manage its namespace. */
 const setterOf = ({ set_by: by }) => (by ? [by.namespace, by.key].filter(Boolean).join("/") : "unknown");
 
+/** Explains why buttons are absent, if `isNeeded`. */
+export const expiryNotice = (isNeeded) => isNeeded && session.hasExpiringKey && h("p", { class: "notice" },
+  `Your key ${session.keyName} expires, so it cannot add or delete keys here. Invitations and the deletion of a namespace need that, too.`);
+
 /** `keys` is the key history of `space`. */
 export function keysOf(space, keys, tools) {
   const mayChange = session.managesKeysOf(space);
   return h("section", { class: "card" }, h("h2", null, "Keys"),
     mayChange && action("Add key", () => addKey(space, tools), { class: "quiet" }),
+    expiryNotice(!mayChange),
     table("Keys", [
       ["Name", (key) => [key.name, isInUse(key) && [" ", h("span", { class: "badge role" }, "This session")]]],
       ["Rights", (key) => (key.read_only ? "read-only" : "all")],
@@ -33,17 +41,23 @@ export function keysOf(space, keys, tools) {
 }
 
 async function addKey({ name }, { changed }) {
+  let [keyName, outcome] = ["", ""];
   const done = await ask(`Add a key to ${name}`, [
-    field("Name of the key", "key_name", { required: true, autocomplete: "off", autofocus: true },
-      "Replaces any existing key with this name"),
-    field("Key", "key", { type: "password", required: true, autocomplete: "new-password" }),
+    field("Name of the key", "key_name", { required: true, autocomplete: "off", autofocus: true }),
+    field("Key", "key", { type: "password", required: true, autocomplete: "new-password" }, `At least ${MIN_KEY_LENGTH} characters`),
     tick("It can only read", "read_only", false),
     field("Days until it expires", "days", { type: "number", min: 1, placeholder: "never" }),
-  ], "Add", ({ elements }) => call("POST", path("auth", "namespaces", name, "keys"), {
-    key_name: elements.key_name.value.trim(), key: elements.key.value, read_only: elements.read_only.checked,
-    expires_in: Number(elements.days.value) * DAY || null,
-  }));
-  if (done) changed(`Added a key to ${name}`);
+  ], "Add", async ({ elements }) => {
+    keyName = elements.key_name.value.trim();
+    const key = elements.key.value;
+    if ([...key].length < MIN_KEY_LENGTH) throw wrongField("key", `Enter at least ${MIN_KEY_LENGTH} characters.`);
+    const request = { key_name: keyName, key, read_only: elements.read_only.checked,
+      expires_in: Number(elements.days.value) * DAY || null };
+    const loss = "Anyone using the old key will be logged out. If the old key expires, the new one does too.";
+    outcome = await addOrReplace({ object: `the key ${keyName}`, loss, field: "key_name" },
+      (replace) => call("POST", path("auth", "namespaces", name, "keys"), { ...request, replace }));
+  });
+  if (done) changed(`${outcome} key ${keyName} of ${name}`);
 }
 
 /** Names the access that outlasts a key. */

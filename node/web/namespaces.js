@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The namespaces with their quotas: all of them for an administrator, and her class for a teacher.
 
-import { call, get, getAll, path, sleep } from "./api.js";
+import { call, get, getAll, sleep } from "./api.js";
 import { forEach } from "./bulk.js";
 import { chosenClass } from "./classes.js";
 import { action } from "./controls.js";
 import { createForEach } from "./create_each.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, link, morph, plural } from "./dom.js";
+import { wrongField } from "./errors.js";
 import { askNewLinks, invitePeople } from "./invite.js";
 import { askBudget, askLimits, budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
 import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
+import { expiryNotice } from "./namespace_keys.js";
 import { session } from "./session.js";
 
-const PERIOD = 5000; // Each namespace takes a call.
+const PERIOD = 5000; // The node reads the usage from the database.
 const ATTEMPTS = 60;
 
 /** The namespace whose class is shown, and gets the invited people. */
@@ -24,7 +26,7 @@ export function showNamespaces(place, tools) {
   const { live, offer, say } = tools;
   const [budget, list] = [h("div"), h("div")];
   let invited = []; // The list selects them as soon as it has them all.
-  morph(place, budget, list);
+  morph(place, expiryNotice(!mayInvite()), budget, list);
   offer(session.isAdmin && action("Create namespace", () => create(tools)),
     mayInvite() && action("Invite people", invite, { class: "main" }));
   const show = makeList(list, {
@@ -57,14 +59,10 @@ export function showNamespaces(place, tools) {
   }
 }
 
-/** Only the answer about a single namespace says what is used. That namespace may have been deleted meanwhile. */
 async function look() {
-  const [spaces, instances] = await Promise.all([get("/auth/namespaces"), getAll("/instances")]);
-  const withUse = (space) => get(path("auth", "namespaces", space.name)).catch(() => space);
-  return Promise.all(spaces.map(async (space) => ({
-    ...await withUse(space),
-    instances: instances.filter((one) => one.namespace === space.name).length,
-  })));
+  const [spaces, instances] = await Promise.all([get("/auth/namespaces?usage=true"), getAll("/instances")]);
+  const byOwner = Map.groupBy(instances, ({ namespace }) => namespace);
+  return spaces.map((space) => ({ ...space, instances: byOwner.get(space.name)?.length ?? 0 }));
 }
 
 /** "Select all" includes the namespace system, which must not get the quota of a class. */
@@ -92,7 +90,13 @@ export function namespaceActions(space, tools) {
 async function create({ changed }) {
   const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
     "Users cannot log in to it until you add a key"), "Create",
-  ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
+  async ({ elements }) => {
+    const namespace = elements.namespace.value.trim();
+    // The API would return the existing namespace unchanged, as if it had created it.
+    const isTaken = (await get("/auth/namespaces")).some(({ name }) => name === namespace);
+    if (isTaken) throw wrongField("namespace", `The namespace ${namespace} already exists.`);
+    await call("POST", "/auth/namespaces", { namespace });
+  });
   if (done) changed("Created the namespace");
 }
 
@@ -106,10 +110,12 @@ async function removeOne({ name }) {
   throw new Error(`The instances of ${name} are still being deleted. Is their node down? Try again later.`);
 }
 
-async function remove(spaces, { changed }) {
+async function remove(spaces, { changed, say, go }) {
   const names = named(spaces, "namespace");
   const contentOf = async (route) => (await getAll(route)).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
-  const [instances, snapshots] = await Promise.all(["/instances", "/named-snapshots"].map(contentOf));
+  const content = await Promise.all(["/instances", "/named-snapshots"].map(contentOf)).catch((error) => { say(error.message, true); });
+  if (!content) return;
+  const [instances, snapshots] = content;
   const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
     [nameList(spaces),
       `This deletes ${plural(instances.length, "instance")} and all disk data, groups, networks, images and keys. `,
@@ -118,5 +124,5 @@ async function remove(spaces, { changed }) {
     forEach(spaces.toSorted((one, other) => !one.parent - !other.parent), removeOne));
   if (!done) return;
   changed(`Deleted ${names}`);
-  location.hash = "#/namespaces";
+  go("namespaces");
 }

@@ -7,10 +7,12 @@ import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
 import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
+import { asShown, askEdit } from "./edits.js";
 import { floatingAddressOf } from "./floating.js";
 import { eventsOf } from "./events.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
+import { reachFields, readReach } from "./reach.js";
 import { session } from "./session.js";
 
 /** The network of floating addresses: it stays, and no instance is in it. */
@@ -57,11 +59,11 @@ async function createNetwork({ changed }) {
     tick("Guests get an IPv6 address, too", "ipv6", false),
     tick("Guests may use any address among themselves", "any_address", false),
     tick("Isolated: guests cannot reach each other", "isolated", false),
-    reachField(null),
+    reachFields(null),
   ], "Create", ({ elements }) => call("POST", "/networks", {
     name: elements.name.value, netblock: elements.netblock.value.trim() || "auto",
     provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked, ipv6: elements.ipv6.checked,
-    provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
+    provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: readReach(elements),
     isolated: elements.isolated.checked || undefined,
   }));
   if (done) changed("Creating the network");
@@ -89,16 +91,6 @@ async function createLan({ changed }) {
   if (done) changed("Creating the network");
 }
 
-const reachField = (list) =>
-  field("May reach outside", "reach",
-    { autocomplete: "off", placeholder: "as the namespace allows", value: list && (list.join(", ") || "none") },
-    "Comma-separated domain names, subnets and the word internet, or none");
-
-function reachOf({ reach }) {
-  const words = reach.value.split(/[\s,]+/).filter(Boolean);
-  return words.length ? words.filter((word) => word !== "none") : null;
-}
-
 const limitsOfReach = ({ name, reach, reachable }) => [
   reach && (name === "sf-jobs" ? "the list of its namespace or the cluster, unless you have set its own"
     : "its own list, which Change reach sets"),
@@ -106,8 +98,9 @@ const limitsOfReach = ({ name, reach, reachable }) => [
 ].filter(Boolean).join("; ") || null;
 
 function menuItems(network, tools) {
-  const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
-    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
+  const changeReach = async () => await askEdit(`What ${fullName(network)} may reach`, reachFields(network.reach), "Change",
+    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"),
+      { reach: readReach(elements), expect: asShown(network, "reach") })) &&
       tools.changed(`Updated the reach of ${fullName(network)}`);
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
@@ -123,7 +116,7 @@ export function showNetwork(place, tools, ref) {
       () => call("POST", path("networks", network.uuid, "undelete")),
       `Cancelled the deletion of network ${network.name}`), { class: "main" }),
     menu(menuItems(network, tools)));
-    if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, ref));
+    if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, network.uuid));
     const reach = network.provide_nat ? network.reachable : !network.bridge && [];
     morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
       facts([["Waits for", users(network)], ["Subnet", network.netblock], ["IPv6 subnet", network.netblock6],
@@ -158,7 +151,7 @@ function addressesOf(addresses, interfaces, instances) {
   ];
 }
 
-async function remove(networks, { changed, say }) {
+async function remove(networks, { changed, say, go }) {
   if (networks.length === 0) return say("None of the selected networks can be deleted");
   const names = named(networks, "network");
   const waiting = [];
@@ -168,6 +161,6 @@ async function remove(networks, { changed, say }) {
     const left = await call("DELETE", path("networks", uuid));
     if (left.state === "delete-wait") waiting.push(`Network ${left.name} will be deleted after ${users(left)}`);
   }));
-  if (done && waiting.length === 0) location.hash = "#/networks";
+  if (done && waiting.length === 0) go("networks");
   return done && changed(waiting.slice(0, 3).join(". ") || `Deleted ${names}`);
 }

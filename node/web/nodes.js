@@ -7,6 +7,7 @@ import { badge, bytes, facts, h, link, loading, morph, share } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { makeList } from "./list.js";
 import { askToDelete, contentsOf, whatIsLeft } from "./node_removal.js";
+import { session } from "./session.js";
 import { percent, percentColumn, usageGraphs } from "./usage.js";
 
 export const STATUS_PERIOD = 5000; // Each request for the status asks all nodes.
@@ -40,13 +41,13 @@ export function listNodes(place, tools) {
   });
 }
 
-function actionsFor({ name, drained, state }, { act, changed, say }) {
+function actionsFor({ name, drained, state }, { act, changed, say, go }) {
   const drain = () => act(() => call("POST", path("nodes", name, drained ? "undrain" : "drain")),
     drained ? `Node ${name} accepts new instances again` : `Node ${name} no longer accepts new instances`);
   const remove = async () => {
     if (!await askToDelete(name).catch((error) => { say(error.message, true); })) return;
     changed(`Deleted node ${name}`);
-    location.hash = "#/cluster";
+    go("cluster");
   };
   return [action(drained ? "Undrain" : "Drain", drain, { key: "drain" }),
     ["missing", "stopped"].includes(state) && action("Delete", remove, { class: "danger" })];
@@ -54,10 +55,11 @@ function actionsFor({ name, drained, state }, { act, changed, say }) {
 
 export function showNode(place, tools, name) {
   const { live, rename, offer } = tools;
+  if (!session.isAdmin) return morph(place, h("p", { class: "problem" }, "The details of a node are only for administrators."));
   const [top, graphs] = [h("div", null, loading()), h("div")];
   morph(place, top, graphs, eventsOf(live, "nodes", name));
   rename(name);
-  live.watch(look, ({ node, figures, contents }) => {
+  return live.watch(look, ({ node, figures, contents }) => {
     const [drain, remove] = actionsFor(node, tools);
     rename(name, badgesOf(node));
     offer(drain, menu([remove]));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // These cards show a guest's output without a connection to it: the end of its console's log, and screenshots.
 
-import { ApiError, get, path } from "./api.js";
+import { get, path } from "./api.js";
 import { action } from "./controls.js";
 import { h, morph } from "./dom.js";
+import { ApiError } from "./errors.js";
 
 const TAIL = 65536; // The page shows this many bytes of the console.
 // These sequences move a terminal's cursor, colour its text or set its title. They are of no use on a page.
@@ -14,7 +15,7 @@ export function consoleOf(live, ref) {
   const text = h("pre", { class: "console", tabindex: 0, role: "log", "aria-live": "off", "aria-label": "Console output" });
   const follow = h("input", { type: "checkbox", checked: true });
   const read = () => {
-    if (!text.isConnected) throw new ApiError(404, "The instance is gone");
+    if (!text.isConnected) throw new ApiError(404, "The instance is gone", { reason: "not_found" });
     return get(`${path("instances", ref, "consoledata")}?length=${TAIL}&mark_boot=true`, "text");
   };
   queueMicrotask(() => live.watch(read, (output) => {

@@ -28,6 +28,7 @@ function rowOf(line) {
   return { line, separator, cells, filled: cells.filter(Boolean), addresses: line.match(ADDRESS) };
 }
 
+const textOf = ({ filled }) => filled.join("\t").toLowerCase();
 const isNameTitle = (cell) => NAME_TITLE.test(namespaceFor(cell));
 const haveOneShape = (one, other) => one.separator === other.separator && one.cells.length === other.cells.length;
 
@@ -47,27 +48,16 @@ function countHeadings(rows) {
   return rows.length > 1 && isHeading(rows[0]) ? 1 : 0;
 }
 
-/** Returns the `heading` of the columns, and the `rows` with people. Each page or group of a list may repeat the headings. */
-function findTable(all) {
-  const textOf = ({ filled }) => filled.join("\t").toLowerCase();
+/** Returns the `heading` of the columns, and the `unique` `rows` with people. Each page or group of a list may repeat the headings. */
+function findTable(all, unique) {
   const body = all.filter(({ line, addresses }) => addresses || !SUMMARY.test(namespaceFor(line)));
-  const distinct = [...new Map(body.map((row) => [textOf(row), row])).values()];
+  const distinct = unique.filter((row) => body.includes(row));
   const headings = distinct.slice(0, countHeadings(distinct));
   const isHeading = (row) => headings.some((one) => textOf(one) === textOf(row));
   const isGroupTitle = ({ filled, addresses }, next) => next && !addresses && filled.length === 1 &&
     (filled[0].endsWith(":") || (headings.length > 1 && textOf(next) === textOf(headings.at(-1))));
-  return { heading: headings.at(-1), rows: body.filter((row, index) => !isHeading(row) && !isGroupTitle(row, body[index + 1])) };
-}
-
-/** Returns whether the cells of `row` describe one person. Otherwise each cell is a person. */
-function isOnePerson(row, rows) {
-  if (row.separator === "\t" || rows.some((other) => other !== row && haveOneShape(row, other))) return true;
-  if (!row.addresses) return rows.length > 1 && row.separator === "," && row.filled.length === 2; // Smith, Ann
-  if (row.addresses.length > 1) return false;
-  const account = namespaceFor(row.addresses[0]);
-  const words = row.filled.filter((cell) => !cell.includes("@")).flatMap((cell) => namespaceFor(cell).split("-"));
-  // An address after the names, or one that is made of them, is that person's.
-  return row.filled.at(-1).includes("@") || words.some((word) => word.length > 2 && account.includes(word));
+  const isPerson = (row, index) => distinct.includes(row) && !isHeading(row) && !isGroupTitle(row, body[index + 1]);
+  return { heading: headings.at(-1), rows: body.filter(isPerson) };
 }
 
 /** Returns the people of a row that lists several. In "Smith, Ann <ann@…>", the comma parts no two people. */
@@ -76,29 +66,44 @@ function listedIn({ filled, separator }) {
   return filled.filter((cell, index) => !isSurname(cell, index)).flatMap((cell) => cell.match(ADDRESS) ?? cell);
 }
 
-/** Joins the cells that are titled as names, or else those that are no numbers, or else all. */
-function nameIn({ cells, filled }, titles) {
-  const titled = titles.length > 1 ? cells.filter((cell, index) => cell && isNameTitle(titles[index] ?? "")) : [];
-  return [titled, filled.filter((cell) => /\p{L}/u.test(cell)), filled].find((some) => some.length > 0).join(" ");
-}
-
 /** Of "Иван 2", only the digit would be left, so its `name` is empty. */
 function withName(person) {
   const name = namespaceFor(person);
   return { person, name: /\p{L}/u.test(person.split("@")[0]) && !/[a-z]/.test(name) ? "" : name };
 }
 
-/** Returns the `people`, and the lines that are `leftOut`. Each is a `person` with the `name` of a namespace. */
-export function readPeople(text) {
+/**
+ * Reads `text`. It is a table if it has `columns`, which are the cells of its first row. No rule can tell which of them names
+ * a person, so the user picks them. `hasHeading` is null unless the first row shows whether it is a heading.
+ * `read(picked, hasHeading)` returns the `people`, and the lines that are `leftOut`, each as a `person` with a namespace's `name`.
+ */
+export function readList(text) {
   // A cell in quotes may have several lines.
   const lines = text.replace(/^\ufeff?(sep=.)?/, "")
     .replace(/(^|[,;\t])"[^"]*"/gm, (cell) => cell[0] + cell.slice(1).replace(/\s+/g, " ")).split(/[\r\n]+/);
-  const all = lines.map((line) => rowOf(line.replace(/^\s*(\d+[.)]|[-*•]) /, ""))).filter(({ filled }) => filled.length > 0);
-  const { heading, rows } = findTable(all);
-  const titles = heading?.cells ?? [];
-  const people = rows.flatMap((row) => {
-    if (titles.length > 1 && haveOneShape(row, heading)) return row.addresses?.[0] ?? nameIn(row, titles);
-    return titles.length > 1 || isOnePerson(row, rows) ? row.addresses ?? nameIn(row, titles) : listedIn(row);
-  });
-  return { people: people.map(withName), leftOut: all.filter((row) => !rows.includes(row)).map(({ line }) => withName(line)) };
+  const parsed = lines.map((line) => rowOf(line.replace(/^\s*(\d+[.)]|[-*•]) /, ""))).filter(({ filled }) => filled.length > 0);
+  // Equal rows count once.
+  const all = [...Map.groupBy(parsed, textOf).values()].map(([row]) => row);
+  const { heading, rows } = findTable(parsed, all);
+  const wide = rows.filter(({ filled }) => filled.length > 1);
+  // One line, or the recipients of a mail, list several people side by side.
+  const isTable = all.length > 1 && (wide.length > 0 ? !wide.some(({ line, separator }) => line.includes("<") && separator !== "\t")
+    : heading?.filled.length > 1);
+  const first = heading ?? wide[0];
+  const width = Math.max(...[first, ...rows].map((row) => row?.cells.length ?? 0));
+  const columns = isTable ? Array.from({ length: width }, (_, index) => first.cells[index] ?? "") : [];
+  return { columns, hasHeading: heading ? true : first?.addresses ? false : null, read };
+
+  function read(picked, hasHeading) {
+    const body = !isTable ? rows : all.filter((row) => (row === first ? !hasHeading : rows.includes(row)));
+    const found = new Map(body.map((row) => [row, isTable ? personIn(row, picked) : listedIn(row)]));
+    return { people: [...found.values()].flat().map(withName),
+      leftOut: all.filter((row) => !found.get(row)?.length).map(({ line }) => withName(line)) };
+  }
+}
+
+/** Returns a list with the person in the `picked` cells of a row, which is empty if they are. */
+function personIn({ cells }, picked) {
+  const text = picked.map((index) => cells[index]).filter(Boolean).join(" ");
+  return text ? [text.match(ADDRESS)?.[0] ?? text] : [];
 }

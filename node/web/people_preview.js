@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The preview of a class list. No rule reads every list correctly, so the user can untick and rename each row.
+// The preview of a class list. No rule reads every list correctly, so the user picks its columns, and can untick and
+// rename each row.
 
-import { h, morph, plural } from "./dom.js";
-import { readPeople } from "./people.js";
+import { field, h, morph, plural, tick } from "./dom.js";
+import { wrongField } from "./errors.js";
+import { readList } from "./people.js";
 
 const LONGEST_NAME = 63;
 
@@ -16,11 +18,24 @@ export function makePreview(prefix, taken) {
   let rows = new Map();
   const ticked = () => [...rows.values()].filter(({ box }) => box.checked);
   const showCount = () => morph(count, rows.size > 0 && `${plural(ticked().length, "namespace")}. Untick or rename rows as needed.`);
-  return { element: h("div", { onchange: showCount }, count, list), show, chosen };
+  const layout = h("div", { onchange: showPeople });
+  let table = readList("");
+  const picked = () => [...layout.querySelectorAll("input")].flatMap((box, index) => (box.checked ? [index] : []));
+  const headingChoice = () => layout.querySelector("select");
+  const isUnderstood = () => table.columns.length === 0 || (picked().length > 0 && headingChoice().value !== "");
+  return { element: h("div", { onchange: showCount }, layout, count, list), show, chosen };
 
   function show(text) {
+    const before = table;
+    table = readList(text);
+    const shapeOf = ({ columns, hasHeading }) => JSON.stringify([columns, hasHeading]);
+    if (shapeOf(table) !== shapeOf(before)) layout.replaceChildren(...table.columns.length > 0 ? layoutFields(table) : []);
+    showPeople();
+  }
+
+  function showPeople() {
     const before = rows;
-    const { people, leftOut } = readPeople(text);
+    const { people = [], leftOut = [] } = isUnderstood() ? table.read(picked(), headingChoice()?.value === "true") : {};
     const all = [...people.map((one) => ({ ...one, isTicked: true })), ...leftOut];
     rows = new Map();
     for (const one of all) {
@@ -55,12 +70,26 @@ export function makePreview(prefix, taken) {
   /** A second person with the name of a namespace would get the machines of the first. */
   function chosen() {
     const people = ticked().map(({ person, input }) => ({ person, input, name: prefix + input.value }));
+    if (!isUnderstood()) {
+      throw picked().length === 0 ? wrongField("column-0", "Tick the column that names each person.")
+        : wrongField("heading", "Choose what the first row is.");
+    }
     if (people.length === 0) throw new Error("Enter or tick at least one name.");
     for (const [index, { name, input }] of people.entries()) {
-      const refuse = (message) => { throw Object.assign(new Error(message), { field: input }); };
+      const refuse = (message) => { throw wrongField(input, message); };
       if (people.findIndex((other) => other.name === name) < index) refuse(`Two people would share the namespace ${name}. Rename one.`);
       if (taken.includes(name)) refuse(`The namespace ${name} already exists. Rename or untick it, or choose "New link" in its menu.`);
     }
     return people;
   }
+}
+
+function layoutFields({ columns, hasHeading }) {
+  const choices = [[null, "Choose …"], [true, "a heading"], [false, "a person"]];
+  const options = choices.map(([value, text]) => h("option", { value: String(value ?? ""), selected: value === hasHeading }, text));
+  return [
+    h("fieldset", null, h("legend", null, "Which column names a person? Tick two for a first and a last name."),
+      h("div", { class: "row" }, columns.map((title, index) => tick(title || `Column ${index + 1}`, `column-${index}`, false)))),
+    field("The first row is", "heading", { tag: "select", options }),
+  ];
 }

@@ -5,6 +5,8 @@ import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { copyButton, field, h, loading, morph, table, tick } from "./dom.js";
+import { asShown, askEdit } from "./edits.js";
+import { wrongField } from "./errors.js";
 import { sourcesField } from "./floating.js";
 
 const PORT = { type: "number", min: 1, max: 65535 };
@@ -48,9 +50,11 @@ export function publishedPortsOf(tools, ref) {
 }
 
 /** A button that asks who may connect to a port that is published at this path. */
-export function sourcesAction(at, { port, from, network_uuid: network }, { changed }) {
-  const change = async () => await ask(`Who may connect to port ${port}`, sourcesField(from), "Save",
-    ({ elements }) => call("POST", restricted(at), { port, network, from: elements.from.value.trim() || "all" })) &&
+export function sourcesAction(at, published, { changed }) {
+  const { port, from, network_uuid: network } = published;
+  const expect = asShown(published, "to", "protocol", "public", "from");
+  const change = async () => await askEdit(`Who may connect to port ${port}`, sourcesField(from), "Save",
+    ({ elements }) => call("POST", restricted(at), { port, network, from: elements.from.value.trim() || "all", expect })) &&
       changed(`Updated the sources of port ${port}`);
   return action("Sources", change, { class: "quiet", "aria-label": `Sources of port ${port}` });
 }
@@ -62,12 +66,16 @@ export async function publish(at, { changed }) {
     field("Protocol", "protocol", { tag: "select", options: PROTOCOLS.map(([value, name]) => h("option", { value }, name)) }),
     tick("Public: each node forwards it from its own address", "public", false), sourcesField(null)];
   let port = 0;
-  const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
+  const done = await ask("Publish a port", fields, "Publish", async ({ elements }) => {
     port = Number(elements.port.value);
-    const request = { port, to: Number(elements.to.value) || null, protocol: elements.protocol.value };
-    const from = elements.from.value.trim();
-    if (from) return call("POST", restricted(at), { ...request, public: elements.public.checked, from });
-    return call("POST", elements.public.checked ? at.replace(/ports$/, "public-ports") : at, request);
+    const [from, isPublic] = [elements.from.value.trim(), elements.public.checked];
+    const request = { port, to: Number(elements.to.value) || null, protocol: elements.protocol.value, expect: false };
+    const sent = from ? call("POST", restricted(at), { ...request, public: isPublic, from })
+      : call("POST", isPublic ? at.replace(/ports$/, "public-ports") : at, request);
+    await sent.catch((error) => {
+      if (error.field !== "expect") throw error;
+      throw wrongField("port", `Port ${port} is already published. Close it first, or change its sources.`);
+    });
   });
   if (done) changed(`Published port ${port}`);
 }

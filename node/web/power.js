@@ -5,11 +5,13 @@ import { hasReadyAgent } from "./agent.js";
 import { call, getAll, path } from "./api.js";
 import { forEach, showResults } from "./bulk.js";
 import { action } from "./controls.js";
-import { ask, confirm, withProgress } from "./dialog.js";
-import { field, h, link } from "./dom.js";
+import { askDeadline } from "./deadline.js";
+import { confirm, withProgress } from "./dialog.js";
+import { h, link } from "./dom.js";
 import { askUpload } from "./hand_out.js";
-import { fullName, nameList, named } from "./list.js";
+import { nameList, named } from "./list.js";
 import { countdown } from "./live_time.js";
+import { askTags } from "./metadata.js";
 import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
@@ -87,7 +89,8 @@ export function menuItems(instance, tools, inList = false) {
     hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools)),
     session.mayChange && isBuilt(instance) && link("Snapshots", "instances", instance.uuid, "snapshots"),
     session.mayChange && isBuilt(instance) && isReplaceable(instance) && link("Resize", "instances", instance.uuid, "resize"),
-    ACTIONS.remove.fits(instance) && action("Delete later", () => askEnd(instance, tools)),
+    ACTIONS.remove.fits(instance) && action("Tags", () => askTags(instance, tools)),
+    ACTIONS.remove.fits(instance) && action("Delete later", () => askDeadline(instance, tools)),
     ...buttonsFor(["off", "reset", "rebuild", "undo", "remove"], instance, tools),
   ];
 }
@@ -104,12 +107,4 @@ export const stopNotice = (instance, tools, props) => instance.stop_at && h("p",
 /** Returns a link to the `part` "console" or "screen", if the instance is on and the key may use it. */
 export function streamLink(text, part, instance, props) {
   return session.mayChange && isOn(instance) && h("a", { key: part, href: `#${path("instances", instance.uuid, part)}`, ...props }, text);
-}
-
-async function askEnd(instance, { changed }) {
-  const name = fullName(instance);
-  const hours = field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never" });
-  const done = await ask(`Delete ${name} later`, hours, "Save", ({ elements }) =>
-    call("POST", path("instances", instance.uuid, "deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
-  if (done) changed(`Updated the deletion time of ${name}`);
 }

@@ -12,12 +12,17 @@ import { session } from "./session.js";
 const TOO_EARLY = 406;
 const [IMAGE_PAUSE, IMAGE_PATIENCE] = [1000, 30 * 60000]; // milliseconds
 
-let isAsking = false; // A second click during the dry run must not open a second question.
+let isAsking = false; // A second click during the dry runs must not open a second question.
 
-/** A rebuilt instance has a new UUID, but its password and its view stay. */
+/** A replaced instance has a new UUID, but its view stays. */
 export function followRebuild(before, after) {
-  if (session.passwords.has(before)) session.passwords.set(after, session.passwords.get(before));
   if (location.hash.startsWith(`#${path("instances", before)}`)) location.replace(`#${path("instances", after)}`);
+}
+
+/** The disks of `after` are from the time `disksFrom`, so they lack a password that was set later. */
+function passOnPassword(before, after, disksFrom) {
+  const password = session.passwords.get(before);
+  if (password?.since < disksFrom) session.passwords.set(after, password);
 }
 
 const tryOut = (route, body) => dryRun(route, body).catch((error) => ({ warnings: [], error }));
@@ -52,15 +57,17 @@ async function whenReady(attempt, signal, onWait) {
 
 /**
  * Asks with the warnings of the dry runs. A warning that comes later, as for another size, needs a second click.
- * Returns the results of forEach(), or false.
+ * `disksFrom` is the time from which the new disks have their password. Returns the results of forEach(), or false.
  */
 export async function askToReplace(question, instances) {
-  const { verb, title, button, content, bodyOf = () => ({}), routeOf = ({ uuid }) => path("instances", uuid, verb) } = question;
+  const { verb, title, button, content, describe, disksFrom = 0 } = question;
+  const { bodyOf = () => ({}), routeOf = ({ uuid }) => path("instances", uuid, verb) } = question;
   if (isAsking) return false;
   isAsking = true;
   const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(routeOf(instance), bodyOf({})) }));
   const checking = instances.length === 1 ? check().then(() => true)
-    : withProgress(`Checking ${named(instances, "instance")}`, ({ signal, report }) => check(null, signal, report));
+    : withProgress(`Checking ${named(instances, "instance")}`,
+      ({ signal, report }) => check(null, signal, report).catch(() => signal.throwIfAborted()));
   if (!await checking.finally(() => { isAsking = false; })) return false;
   const trials = check.results.map(({ made }) => made);
   const shown = new Map(trials.map(({ instance, warnings }) => [instance, warnings]));
@@ -70,15 +77,17 @@ export async function askToReplace(question, instances) {
     const attempt = () => tryOut(routeOf(instance), body);
     const { warnings, error } = await (body.image ? whenReady(attempt, signal, (why) => morph(waiting, loading(why))) : attempt());
     morph(waiting);
-    if (error) throw error;
+    // A dry run changes nothing.
+    if (error) throw Object.assign(error, { isUncertain: false });
     const unseen = warnings.filter((one) => !shown.get(instance).includes(one));
     shown.get(instance).push(...unseen);
     if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to continue.`);
     signal.throwIfAborted();
     const made = await call("POST", routeOf(instance), body);
+    passOnPassword(instance.uuid, made.uuid, disksFrom);
     followRebuild(instance.uuid, made.uuid);
     return made;
-  });
+  }, { describe });
   const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problemsOf(trials), waiting];
   return await ask(title, fields, button, run, !question.isHarmless) && run.results;
 }
@@ -89,6 +98,7 @@ export function askRebuild(instances) {
   return askToReplace({ verb: "rebuild", title: `Rebuild ${named(instances, "instance")}?`, button: "Rebuild", content: [
     h("p", null, "The disks are recreated from the image, and all their data will be lost. The name, addresses and password are kept."),
     image, h("p", null, "To keep the data, take a snapshot first.")],
+  disksFrom: Infinity, describe: ({ elements }) => elements.image.selectedOptions[0].label,
   bodyOf: (elements) => ({ image: elements.image?.value || undefined }) }, instances);
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // These questions make an instance from a snapshot: the same guest again, or a clone.
 
-import { call, get, getAll, path } from "./api.js";
-import { checkNameIsFree, nameField } from "./create.js";
+import { call, get, path } from "./api.js";
+import { keepPassword, nameField } from "./create.js";
 import { ask } from "./dialog.js";
 import { age, bytes, field, h, time } from "./dom.js";
 import { fullName } from "./list.js";
@@ -41,6 +41,7 @@ async function restoreLiving(snapshot, button, sizes) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
   const loss = snapshot.has_run_since ? "The guest has run since then, and its changes will be lost." : "The guest has not run since then.";
   return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
+    disksFrom: snapshot.created_at,
     content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), labFileNotice(instance),
       overrideFields(snapshot, { ...instance, ...sizes })],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
@@ -51,17 +52,19 @@ function restoreDeleted(snapshot, button) {
   return askToReplace({ verb: "restore", button, title: `${button} ${instanceOf(snapshot)} from ${snapshot.name}?`, isHarmless: true,
     content: [h("p", null, ageOf(snapshot), "The deleted instance will be restored with its disks, settings and password."),
       nameField(name), overrideFields(snapshot)],
-    routeOf: () => path("named-snapshots", snapshot.artifact_uuid, "restore"),
+    disksFrom: snapshot.created_at, routeOf: () => path("named-snapshots", snapshot.artifact_uuid, "restore"),
     bodyOf: (elements) => ({ name: elements.name?.value, ...readOverrides(elements) }) }, [{ name, uuid: snapshot.instance_uuid }]);
 }
 
-export async function askRestore(snapshot, { say }, button = "Restore", sizes = {}) {
+export async function askRestore(snapshot, { say, go }, button = "Restore", sizes = {}) {
   const restore = snapshot.current_instance_uuid ? restoreLiving : restoreDeleted;
   const results = await restore(snapshot, button, sizes).catch((error) => { say(error.message, true); });
-  if (results) location.hash = `#${path("instances", results[0].made.uuid)}`;
+  if (!results) return;
+  say(`Restoring ${instanceOf(snapshot)} from ${snapshot.name}`);
+  go("instances", results[0].made.uuid);
 }
 
-export async function askClone(snapshot) {
+export async function askClone(snapshot, { say, go }) {
   let made = null;
   const done = await ask(`Clone ${instanceOf(snapshot)} from ${snapshot.name}`, [
     h("p", null, "The clone gets the snapshot's disks, but its own addresses and host keys."), flushNotice(snapshot),
@@ -69,11 +72,12 @@ export async function askClone(snapshot) {
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", value: lastSshKey(snapshot.namespace) },
       "Without a key, a console password is generated. Keys already on the disks keep working"),
   ], "Clone", async ({ elements }) => {
-    checkNameIsFree(await getAll("/instances"), { name: elements.name.value, namespace: snapshot.namespace });
     const key = elements.ssh_key.value.trim() || null;
     made = await call("POST", path("named-snapshots", snapshot.artifact_uuid, "clone"),
       { name: elements.name.value, ssh_key: key, password: !key, ...readOverrides(elements) });
-    if (made.password) session.passwords.set(made.uuid, made.password);
+    keepPassword(made);
   });
-  if (done) location.hash = `#${path("instances", made.uuid)}`;
+  if (!done) return;
+  say(`Created ${fullName(made)}`);
+  go("instances", made.uuid);
 }

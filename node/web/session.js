@@ -3,6 +3,7 @@
 // tab has its own login, so that a teacher can try a student's link. A new tab begins with the newest login.
 
 const ITEM = "shakenfist.session";
+const [LIFETIME, CLOCK_SLACK] = [10 * 3600, 60]; // seconds
 
 function read(name, item = ITEM) {
   try {
@@ -20,9 +21,18 @@ function write(name, value, item = ITEM) {
   } catch { /* Nothing is stored. */ }
 }
 
+const remembered = new Map(); // for a browser that forbids the storage
+
 /** Keeps a `value` until this tab is closed. */
-export const remember = (item, value) => write("sessionStorage", value, item);
-export const recall = (item) => read("sessionStorage", item) ?? undefined;
+export function remember(item, value) {
+  remembered.set(item, value);
+  write("sessionStorage", value, item);
+}
+
+export const recall = (item) => remembered.get(item) ?? read("sessionStorage", item) ?? undefined;
+
+/** Adds `values` to history.state, which the browser returns when the user comes back to this view. */
+export const keepForBack = (values) => history.replaceState({ ...history.state, ...values }, "");
 
 /** The browser keeps the SSH public key that was last used in each namespace. */
 export const lastSshKey = (namespace) => read("localStorage", `shakenfist.ssh.${namespace}`) ?? "";
@@ -47,17 +57,22 @@ export const session = {
   governs(space) { return this.isAdmin || space.parent === this.namespace; },
   /** A key that expires changes the keys only of children. */
   managesKeysOf({ parent }) { return Boolean(login.managesKeys) || (this.mayChange && parent === this.namespace); },
+  /** Whether the key's expiry is all that keeps it from changing keys. */
+  get hasExpiringKey() { return this.mayChange && !login.managesKeys; },
   get mayChange() { return !login.readOnly; },
   /** Returns the URL of a node, as other machines reach it. */
   get node() { return login.node; },
-  /** Holds the passwords that nodes have made for instances, by their UUID. A reload forgets them. */
+  /** Holds the passwords that nodes have made, as { text, since }, by the UUID of the instance. A reload forgets them. */
   passwords: new Map(),
 
+  /** Whether the login has had its full time. If its key expires sooner, so does the token. */
+  hasExpired(now) { return !(now < login.since + LIFETIME - CLOCK_SLACK); },
+
   /** `welcome` is the answer of POST /auth. */
-  begin(namespace, welcome) {
+  begin(namespace, welcome, now) {
     this.passwords.clear();
     login = {
-      namespace, token: welcome.access_token, keyName: welcome.key_name, readOnly: welcome.read_only,
+      namespace, since: now, token: welcome.access_token, keyName: welcome.key_name, readOnly: welcome.read_only,
       managesKeys: welcome.manages_keys, isParent: welcome.has_budget, node: welcome.nodes[0],
     };
     write("sessionStorage", login);

@@ -2,6 +2,7 @@
 // Fields for sizes, which take a unit as sf does: 512M, 4G, 1.5 GiB.
 
 import { field } from "./dom.js";
+import { wrongField } from "./errors.js";
 
 const UNITS = "KMGT";
 
@@ -21,5 +22,5 @@ export function readSize(control) {
   const size = Number(number.replace(",", ".")) * 1024 ** (UNITS.indexOf(typed) - UNITS.indexOf(unit));
   if (Number.isSafeInteger(size)) return size;
   const message = `${control.labels[0].textContent}: enter a size like 4G, in whole ${unit === "M" ? "megabytes" : "gigabytes"}.`;
-  throw Object.assign(new Error(message), { field: control.name });
+  throw wrongField(control, message);
 }

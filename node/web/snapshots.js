@@ -8,6 +8,7 @@ import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, loading, morph, table, time } from "./dom.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { askClone, askRestore } from "./restore.js";
+import { confirmNewVersion } from "./upload.js";
 
 const PERIOD = 3000; // The list of all snapshots reads the database.
 const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it, even after its instance is deleted.";
@@ -66,7 +67,7 @@ export function snapshotsOf(tools, instance) {
 
 function buttonsFor(snapshot, tools, instance) {
   return snapshot.state === "created" && [!instance?.group_uuid && action("Restore", () => askRestore(snapshot, tools), { class: "quiet" }),
-    action("Clone", () => askClone(snapshot), { class: "quiet" })];
+    action("Clone", () => askClone(snapshot, tools), { class: "quiet" })];
 }
 
 function menuItems(snapshot, tools) {
@@ -98,7 +99,8 @@ export async function askSnapshots(instances, value = nameOfNow()) {
   const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value },
     "A snapshot counts against the namespace's quota until it is deleted");
   const run = forEach(instances, ({ uuid }, { elements }) =>
-    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }));
+    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }),
+  { describe: ({ elements }) => elements.name.value.trim() });
   return await ask(`Take a snapshot of ${named(instances, "instance")}`, [nameList(instances), name], "Take it", run) && run.results;
 }
 
@@ -109,10 +111,10 @@ export const SNAPSHOT_STATES =
 /** Asks for a name for a blob, by which disks can be made from it. */
 export async function labelBlob(blob, { changed }) {
   let name = "";
-  const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true },
-    "If the name already exists, this becomes its latest version");
-  const done = await ask("Name the image", label, "Save", ({ elements }) => {
+  const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true });
+  const done = await ask("Name the image", label, "Save", async ({ elements }) => {
     name = elements.label.value.trim();
+    await confirmNewVersion(elements.label);
     return call("POST", path("label", name), { blob_uuid: blob });
   });
   if (done) changed(`Saved image ${name}`);

@@ -3,7 +3,7 @@
 
 import { isBooting } from "./access.js";
 import { hasReadyAgent } from "./agent.js";
-import { call, get, openStream, path } from "./api.js";
+import { call, get, getAll, openStream, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { badge, button, copyable, field, h, morph } from "./dom.js";
@@ -29,7 +29,7 @@ const REFUSED = "The node refused the connection";
 /** The login is at hand while it is typed. The prompt may have scrolled away during the boot. */
 function showHelp(place, instance, kind) {
   const { uuid, login } = instance;
-  const password = session.passwords.get(uuid);
+  const password = session.passwords.get(uuid)?.text;
   morph(place, login?.user && h("span", null, "User ", h("code", null, login.user)),
     password && h("span", null, "Password ", copyable(password, "the password")),
     !password && hasReadyAgent(instance) &&
@@ -38,8 +38,23 @@ function showHelp(place, instance, kind) {
       h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit tells the guest the size of this window."));
 }
 
-/** The view of `kind`: "console" or "screen". */
-export function showStream(place, tools, ref, kind) {
+const nameInUrl = ({ namespace, name }) => `${namespace}/${name}`;
+
+/** Returns the instance `ref`, or the one that has replaced it. The node soon forgets a replaced one, and then only `name` is left. */
+async function findCurrent(ref, name) {
+  const found = await get(path("instances", ref)).catch((error) => {
+    if (error.status !== 404 || !name) throw error;
+    return { error };
+  });
+  if (!found.error && !["deleting", "deleted"].includes(found.status)) return found;
+  const wanted = found.error ? name : nameInUrl(found);
+  const successor = (await getAll("/instances")).find((one) => one.replaces && one.status !== "deleting" && nameInUrl(one) === wanted);
+  if (!successor && found.error) throw found.error;
+  return successor ?? found;
+}
+
+/** The view of `kind`: "console" or "screen". Its URL gets the instance's `name`, so that a bookmark outlasts a rebuild. */
+export function showStream(place, tools, ref, kind, name) {
   const { live, rename } = tools;
   const state = h("div", { class: "connection", role: "status" });
   const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Press Ctrl+Alt+Home to leave it.` });
@@ -94,8 +109,11 @@ export function showStream(place, tools, ref, kind) {
   async function attempt(take, outage) {
     let present = connection;
     try {
-      const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
-      if (connection === present) rename(`${fullName(instance)}: ${kind}`);
+      const [open, instance] = await Promise.all([LOADERS[kind](), findCurrent(ref, name)]);
+      if (connection !== present) return;
+      [ref, name] = [instance.uuid, nameInUrl(instance)];
+      history.replaceState(history.state, "", `#${path("instances", ref, kind, name)}`);
+      rename(`${fullName(instance)}: ${kind}`);
       showLogin(instance);
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
       if (connection !== present) return;
@@ -147,8 +165,8 @@ export function showStream(place, tools, ref, kind) {
   }
 
   /** Calls a function of the view, which then has the keyboard. */
-  function use(name, ...values) {
-    connection.view?.[name](...values);
+  function use(method, ...values) {
+    connection.view?.[method](...values);
     connection.view?.focus();
   }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tags of instances, and the filter of a list that selects by one.
+// Shows the tags of instances, and has the filter of a list that selects by one.
 
 import { h, morph } from "./dom.js";
+import { keepForBack } from "./session.js";
 
 export const tagsOf = ({ metadata: { tags } }) => (Array.isArray(tags) ? [...new Set(tags)].filter(Boolean) : []);
 
@@ -12,9 +13,10 @@ export const tagBadges = (instance) => tagsOf(instance).map((tag) => [h("span", 
  * a group. A chosen tag that no instance has any more stays chosen, so that the list never widens by itself.
  */
 export function makeTagFilter(onchange) {
-  let chosen = "";
+  let chosen = history.state?.tag ?? "";
   const select = h("select", { name: "tag", "aria-label": "Tag", hidden: true, onchange: () => {
     chosen = select.value;
+    keepForBack({ tag: chosen });
     onchange();
   } });
   const selectable = (instance) => (instance.group_uuid ? [] : tagsOf(instance));

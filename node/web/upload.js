@@ -1,42 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends a file from this computer to the cluster, in pieces, so that its progress is seen.
 
-import { call, path, sleep } from "./api.js";
-import { ask } from "./dialog.js";
-import { field, h, morph, progressBar } from "./dom.js";
+import { call, get, path, sleep } from "./api.js";
+import { ask, confirm } from "./dialog.js";
+import { field } from "./dom.js";
+import { wrongField } from "./errors.js";
+import { session } from "./session.js";
 
 const PIECE = 4 << 20; // bytes
 const ATTEMPTS = 5;
 const TOO_EARLY = 406;
-const PASSING = [0, 503, 504]; // a line that breaks, or a node that restarts
+const PASSING = [0, 502, 503, 504]; // a line that breaks, or a node that restarts
+
+/** Asks before the name in `control` is given to another file. The image keeps its earlier versions. */
+export async function confirmNewVersion(control) {
+  const name = control.value.trim();
+  const isIt = (one) => one.name === name && one.namespace === session.namespace && one.kind !== "short_name";
+  if (!(await get("/images?all=true")).some(isIt)) return;
+  const agrees = await confirm("Replace", `the image ${name}`, "It already exists. New instances will get this file instead.", () => {});
+  if (!agrees) throw wrongField(control, "This is already in use.");
+}
 
 /** Asks for a file and uploads it. Closing the dialog cancels the upload. */
 export async function uploadFile({ changed }) {
-  const progress = h("div");
   let name = "";
   const done = await ask("Upload a file", [
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
       "A disk image or an ISO"),
-    field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" },
-      "If an image with this name exists, this adds a new version"),
-    progress,
-  ], "Upload", async ({ elements }, signal) => {
+    field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" }),
+  ], "Upload", async ({ elements }, signal, report) => {
     name = elements.name.value.trim();
     const [file] = elements.file.files;
-    const report = (...state) => morph(progress, progressBar(...state));
     await call("PUT", path("images", name), { dry_run: true });
+    await confirmNewVersion(elements.name);
     await withUpload(file, { name }, { report, signal }, (uuid) => {
       report("Inspecting the file");
       return addImage(name, { upload_uuid: uuid, metadata: { origin: `file ${file.name}` } }, signal);
-    }).finally(() => morph(progress));
+    });
   });
   if (!done) return;
   changed(`Uploaded ${name}`);
 }
 
+/** The name follows the file, unless the user has typed her own. */
 function suggest({ target }) {
   const { name } = target.form.elements;
-  name.value ||= target.files[0]?.name.replace(/\.(qcow2|img|raw)$/, "").replace(/[^\w.-]+/g, "-") ?? "";
+  const isOwn = name.value && name.value !== name.defaultValue;
+  name.defaultValue = target.files[0]?.name.replace(/\.(qcow2|img|raw)$/, "").replace(/[^\w.-]+/g, "-") ?? "";
+  if (!isOwn) name.value = name.defaultValue;
 }
 
 async function append(upload, sent, piece, signal) {

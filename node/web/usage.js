@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws the usage of an instance or a node in the last hour, and the present usage in lists.
 
-import { get, getAll, path } from "./api.js";
+import { get, getAll, nodeTime, path } from "./api.js";
 import { drawChart, loadCharts, removeChart } from "./chart.js";
 import { bytes, FULL, h, loading, morph } from "./dom.js";
 
 const PERIOD = 10000; // Nodes look every 20 s.
+const MAX_AGE = 90; // seconds, after which a sample no longer shows the present
 const MIB = 2 ** 20;
 
 const rate = (value) => `${bytes(value)}/s`;
@@ -44,11 +45,13 @@ export function usageColumns() {
     percentColumn("Memory use", (one) => ratio(one, one.usage?.guest_memory, one.memory * MIB))];
 }
 
-export const usageOf = (live, { uuid, cpus, memory }) =>
-  usageGraphs(live, path("instances", uuid, "usage"), { cpus, memory: memory * MIB, isGuest: true });
+export function usageOf(live, { uuid, cpus, memory }) {
+  const isRunning = () => get(path("instances", uuid)).then(({ status }) => status === "running", () => false);
+  return usageGraphs(live, path("instances", uuid, "usage"), { cpus, memory: memory * MIB, isGuest: true }, isRunning);
+}
 
 /** Returns graphs that keep up with the usage at the path `source`. `size` has the machine's CPUs, and its memory in bytes. */
-export function usageGraphs(live, source, size) {
+export function usageGraphs(live, source, size, isRunning = () => true) {
   const [note, grid] = [h("div", null, loading()), h("div", { class: "graphs" })];
   const libraryError = loadCharts().then(() => null, (error) => error.message);
   // A canvas does not follow the colour scheme by itself.
@@ -58,16 +61,21 @@ export function usageGraphs(live, source, size) {
     dark.onchange = null;
     grid.querySelectorAll("canvas").forEach(removeChart);
   });
-  // A node that is down needs no banner here.
-  live.watch(() => Promise.all([get(source).catch(() => null), libraryError, dark.matches]), ([usage, error]) => {
+  const look = async () => {
+    // A node that is down needs no banner here.
+    const [usage, runs, error] = await Promise.all([get(source).catch(() => null), isRunning(), libraryError]);
+    return { usage, error, isCurrent: runs && usage?.at.at(-1) > nodeTime() - MAX_AGE };
+  };
+  live.watch(look, ({ usage, error, isCurrent }) => {
     grid.hidden = !usage?.at.length;
     morph(note, grid.hidden ? h("p", { class: "card none" }, "No usage data. A running machine reports within a minute.")
-      : error && h("p", { class: "notice" }, error));
+      : [error, !isCurrent && "There are no current figures, because the machine is not running or has yet to report."]
+        .map((text) => text && h("p", { class: "notice" }, text)));
     if (grid.hidden) return;
     const graphs = graphsOf(usage, size);
     // All cards come first, because their number sets the width of each graph.
     if (!grid.firstChild) grid.append(...graphs.map(({ title }) => graphCard(title, !error)));
-    graphs.forEach((graph, index) => drawGraph(grid.children[index], usage.at, graph));
+    graphs.forEach((graph, index) => drawGraph(grid.children[index], usage.at, graph, isCurrent));
   }, undefined, PERIOD);
   return h("div", null, note, grid);
 }
@@ -75,9 +83,10 @@ export function usageGraphs(live, source, size) {
 const graphCard = (title, canDraw) => h("section", { class: "card" }, h("h2", null, title), h("p", { class: "legend" }),
   canDraw && h("div", { class: "plot" }, h("canvas", { role: "img" })));
 
-function drawGraph(card, at, { title, series, total, write }) {
+function drawGraph(card, at, { title, series, total, write }, isCurrent) {
   morph(card.querySelector(".legend"), Object.entries(series).map(([label, values]) =>
-    h("span", null, `${label}: ${values.at(-1) == null ? "unknown" : write(values.at(-1))}`, total > 0 && ` of ${write(total)}`)));
+    h("span", null, label,
+      isCurrent && [`: ${values.at(-1) == null ? "unknown" : write(values.at(-1))}`, total > 0 && ` of ${write(total)}`])));
   const canvas = card.querySelector("canvas");
   if (!canvas) return;
   const peak = Math.max(...Object.values(series).flat());
