@@ -127,8 +127,12 @@ class Teacher(PageTest):
         self.admin.call("PUT", f"/auth/namespaces/{bob.namespace}/limits", {"cpus": 1})
         browser.click("", "[name=share]")
         browser.click("Create")
-        browser.wait_text("1 already existed, 1 created")
+        browser.wait_text("Instances: 2 created")
         browser.wait_texts(".results .badge", ["Running"] * 2)
+        browser.click("Close")
+        self.fill_form("course")
+        browser.click("Create")
+        browser.wait_text("Instances: 2 already existed")
         self.assertIn("course", [one["name"] for one in bob.call("GET", "/images?all=true")])
         for student in (ann, bob):
             (instance,), (network,) = student.call("GET", "/instances"), student.call("GET", "/networks")
@@ -215,6 +219,20 @@ class Files(PageTest):
         self.wait_listing()
         self.assertEqual("old\nnew", self.in_guest("cat /tmp/target /tmp/link"))
 
+    def test_an_upload_that_fails_midway_says_which_files_have_arrived(self) -> None:
+        self.open_box(self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
+        # A file of this size passes through the cluster, where the quota has no room for it.
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"disk": 0})
+        files = {"first": b"1", "large": bytes(100_000), "last": b"3"}
+        for name, content in files.items():
+            (self.laptop / name).write_bytes(content)
+        self.browser.click("Files")
+        self.wait_listing()
+        self.browser.give("files", *(self.laptop / name for name in files))
+        self.browser.wait_text("Uploaded: first. Not uploaded: large, last.", BOOT)
+        self.assertNotIn("for-instance", self.browser.text())
+        self.browser.wait_texts(".files tbody th", ["first"])
+
     def test_a_student_breaks_debian_restores_it_and_gets_her_file_back(self) -> None:
         browser, essay = self.browser, os.urandom(5 << 20)
         self.open_box(self.offer("debian13.qcow2", guest("debian13")), memory=512, side_channels=["sf-agent"],
@@ -271,9 +289,10 @@ class Snapshots(PageTest):
         browser.click("Choose the size")
         browser.fill("memory", "0.125G")
         browser.click("Continue")
-        self.take_snapshot()
         browser.wait_texts("[aria-current=step]", ["Shut down"])
-        self.client.call("POST", "/instances/box/poweroff")
+        self.take_snapshot()
+        browser.pick("Power off")
+        browser.click("Power off", "dialog button")
         browser.click("Take a snapshot", ".resize button")
         browser.click("Take it")
         browser.click("Resize", ".resize button")

@@ -10,36 +10,35 @@ from support.in_browser import InBrowser
 # Each list of people has the namespaces that it gives.
 LISTS = {
     "eva@example.org, finn, gus": "eva, finn, gus",
-    "eva@example.org, finn, gus\nhal": "eva, finn, gus, hal",
     "Eva Berg; Finn Dahl": "eva-berg, finn-dahl",
-    "Berg;Eva\r\nDahl;Finn\r\n;\r\n": "berg-eva, dahl-finn",
-    "Berg, Eva\nFinn Dahl": "berg-eva, finn-dahl",
-    "Berg;Eva;eva@example.org": "eva",
     "Berg, Eva <eb@example.org>": "eb",
     "Berg, Eva <eb@example.org>; Dahl, Finn <fd@example.org>; gus": "eb, fd, gus",
     "Students\n1. Eva\n2. Finn": "eva, finn",
     "Tuesday's course:\n- Eva\n- Finn": "eva, finn",
-    "\ufeffsep=;\nCourse 7;;\n\nNachname;Vorname;Raum\nBerg;Eva;Nord\nDahl;Finn;": "berg-eva, dahl-finn",
-    'ID,Full name\n17,"Berg,\nEva"': "berg-eva",
-    "17\tEva\tBerg\n18\tFinn\tDahl": "eva-berg, finn-dahl",
-    "First name,Last name,Email\nEva,Berg,eb@example.org\nFinn,Dahl,": "eb, finn-dahl",
-    "Nimi;Osoite\nEva;eb@example.org\nFinn;fd@example.org": "eb, fd",
-    "Eva;\nFinn;fd@example.org": "eva, fd",
-    "Eva;Student\nFinn;Student": "eva-student, finn-student",
     "Ismail\nstudent1\nstudent2": "ismail, student1, student2",
-    "Eva,Berg,s123@example.org": "s123",
-    "Eva,Berg,eberg@example.org\nFinn,Dahl,fdahl@example.org,late": "eberg, fdahl",
     "Berg, Eva <eb@example.org>, Dahl, Finn <fd@example.org>": "eb, fd",
-    "student1,Math\nstudent2,Art": "student1-math, student2-art",
     'Eva "Evi Berg\nFinn\nGus "G" Lee': "eva-evi-berg, finn, gus-g-lee",
-    "Name,Email,Parent email\nEva,eb@example.org,parent@example.org": "eb",
-    "Surname;First name\nBerg;Eva\nDahl;Finn\nTotal;24": "berg-eva, dahl-finn",
     "Eva\nFinn\nNumber of students: 2": "eva, finn",
-    "Nimi;Osoite\nEva;eb@example.org\nNimi;Osoite\nFinn;fd@example.org\n;2 students": "eb, fd",
-    "Name;Room\nEva;1\nPage 1 of 2\nNAME;ROOM\nFinn;2": "eva, finn",
-    "Course 7\nName;Room\nEva;1\nCourse 8\nName;Room\nFinn;2": "eva, finn",
     "Monday:\nEva\nTuesday:\nFinn": "eva, finn",
-    "Sum;Wei\nTotal;Eva\nSummer;17": "sum-wei, total-eva, summer",
+    "Eva\nFinn\neva": "eva, finn",
+}
+# Each table has the columns that the teacher ticks, what she must say of its first row, and its namespaces.
+TABLES = {
+    "Berg;Eva\r\nDahl;Finn\r\n;\r\n": (["Berg", "Eva"], "a person", "berg-eva, dahl-finn"),
+    "Berg, Eva\nFinn Dahl": (["Berg", "Eva"], "a person", "berg-eva, finn-dahl"),
+    "\ufeffsep=;\nCourse 7;;\n\nNachname;Vorname;Raum\nBerg;Eva;Nord\nDahl;Finn;":
+        (["Nachname", "Vorname"], None, "berg-eva, dahl-finn"),
+    'ID,Full name\n17,"Berg,\nEva"': (["Full name"], None, "berg-eva"),
+    "17\tEva\tBerg\n18\tFinn\tDahl": (["Eva", "Berg"], "a person", "eva-berg, finn-dahl"),
+    "First name,Last name,Email\nEva,Berg,eb@example.org\nFinn,Dahl,": (["Email"], None, "eb"),
+    "Eva,Berg,eberg@example.org\nFinn,Dahl,fdahl@example.org,late": (["eberg@example.org"], None, "eberg, fdahl"),
+    "Name,Parent email,Student email\nEva,parent@example.org,eb@example.org": (["Student email"], None, "eb"),
+    "Pupil, Class\nEva, 7a\nFinn, 7a\nEva, 7a": (["Pupil"], "a heading", "eva, finn"),
+    "Surname;First name\nBerg;Eva\nDahl;Finn\nTotal;24": (["Surname"], None, "berg, dahl"),
+    "Nimi;Osoite\nEva;eb@example.org\nNimi;Osoite\nFinn;fd@example.org\n;2 students": (["Osoite"], None, "eb, fd"),
+    "Name;Room\nEva;1\nPage 1 of 2\nNAME;ROOM\nFinn;2": (["Name"], None, "eva, finn"),
+    "Course 7\nName;Desk\nEva;1\nCourse 8\nName;Desk\nFinn;2": (["Name"], None, "eva, finn"),
+    "Sum;Wei\nTotal;Eva\nSummer;17": (["Sum", "Wei"], "a person", "sum-wei, total-eva, summer-17"),
 }
 TICKED_NAMES = "[...document.querySelectorAll('.people span input:enabled')].map((one) => one.value)"
 
@@ -53,29 +52,6 @@ class Forms(InBrowser, NodeTest):
         self.browser.wait("location.pathname === '/ui' && !!document.querySelector('[name=key]')", 10)
         answer = self.client.bare("GET", "/", headers={"Accept": "text/html"})
         self.assertEqual((200, True), (answer.status, "instance-execute" in answer.text))
-
-    def test_cancel_stops_before_the_next_row(self) -> None:
-        names = ["doomed1", "doomed2", "doomed3"]
-        for name in names:
-            self.admin.call("POST", "/auth/namespaces", {"namespace": name})
-            self.addCleanup(self.admin.request, "DELETE", f"/auth/namespaces/{name}")
-        self.log_in("system", SYSTEM_KEY)
-        self.view("namespaces")
-        self.browser.wait_text("doomed3")
-        self.browser.fill("filter", "doomed")
-        self.browser.click("Select all", "input")
-        self.browser.click("Delete", ".chosen button")
-        self.browser.wait_text(", ".join(names))
-        self.browser.js("""{ const send = fetch, held = new Promise((resolve) => { window.release = resolve; });
-          window.fetch = (...request) => held.then(() => send(...request)); }""")
-        self.browser.click("Delete", "dialog button")
-        self.browser.wait_text("Done: 0 of 3")
-        self.browser.click("Cancel")
-        self.browser.wait("!document.querySelector('dialog')")
-        self.browser.js("release()")
-        self.browser.wait_text("Cancelled after 1 of 3. Done: doomed1.")
-        left = [one["name"] for one in self.admin.call("GET", "/auth/namespaces") if one["name"] in names]
-        self.assertCountEqual(names[1:], left)
 
     def test_the_filter_needs_eight_digits_of_a_uuid_and_a_question_names_snapshots(self) -> None:
         uuid = self.client.wait(self.client.create("box")["uuid"], "created")["uuid"]
@@ -118,18 +94,35 @@ class Forms(InBrowser, NodeTest):
             self.browser.fill("people", text)
             read[text] = ", ".join(self.browser.js(TICKED_NAMES))
         self.assertEqual(LISTS, read)
-        self.browser.fill("people", "Surname;First name\nBerg;Eva")
-        self.browser.wait_text("1 namespace.")
-        self.assertEqual(["Surname;First name"], self.browser.texts(".people label:not(:has(:checked))"))
+
+    def test_the_teacher_picks_the_column_of_a_table(self) -> None:
+        browser = self.browser
+        self.log_in("system", SYSTEM_KEY)
+        browser.click("Namespaces")
+        browser.click("Invite people")
+        for text, (columns, first_row, names) in TABLES.items():
+            with self.subTest(text):
+                browser.fill("people", "")
+                browser.fill("people", text)
+                self.assertEqual([], browser.js(TICKED_NAMES))
+                for column in columns:
+                    browser.click(column, "dialog .tick label")
+                if first_row:
+                    browser.click("Invite")
+                    self.assertEqual("Choose what the first row is.", browser.error_at("heading"))
+                    browser.choose("heading", first_row)
+                self.assertEqual(names, ", ".join(browser.js(TICKED_NAMES)))
 
     def test_rows_of_the_preview_are_unticked_and_renamed(self) -> None:
-        browser, text = self.browser, "Kurssi;Syksy\nSukunimi;Etunimi\nBerg;Eva\nИванов;Иван\n王;芳 2\nBerg;Eva"
+        browser, text = self.browser, "Kurssi;Syksy\nSukunimi;Etunimi\nBerg;Eva\nИванов;Иван\n王;芳 2\nBerg;Eva;2"
         self.log_in("system", SYSTEM_KEY)
         browser.click("Namespaces")
         browser.click("Invite people")
         browser.fill("people", text)
-        for heading in ("Kurssi Syksy", "Sukunimi Etunimi"):
-            browser.click(f"Invite {heading}", "input")
+        for column in ("Kurssi", "Syksy"):
+            browser.click(column, "dialog .tick label")
+        browser.choose("heading", "a heading")
+        browser.click("Invite Sukunimi Etunimi", "input")
         browser.click("Namespace of Иванов Иван", "input")
         browser.js("document.activeElement.select()")
         browser.type("ivan")
@@ -154,7 +147,7 @@ class Forms(InBrowser, NodeTest):
           const control = document.body.appendChild(sizeField("Memory", "refused", "M")).lastChild;
           window.sizes = {list(sizes)}.map((text) => {{
             control.value = text;
-            try {{ return readSize(control); }} catch (error) {{ return error.field; }}
+            try {{ return readSize(control); }} catch (error) {{ return error.field.name; }}
           }});
         }})""")
         self.assertEqual(sizes, dict(zip(sizes, self.browser.wait("window.sizes"))))

@@ -62,7 +62,7 @@ class Invited(InBrowser, SfTest):
         self.view("networks")
         browser.wait_text("No networks yet")
         self.admin.call("DELETE", f"/auth/namespaces/{student.namespace}/keys/link")
-        browser.wait_text("Your session has expired")
+        browser.wait_text("its key was deleted or replaced")
         browser.open(link)
         browser.wait_text("This invitation has expired")
         self.assertNotIn(key, browser.js("location.href"))
@@ -202,13 +202,13 @@ class Invited(InBrowser, SfTest):
 
     # ---- a real guest ------------------------------------------------------------------------------------------------
 
-    def log_in_at_console(self):
+    def log_in_at_console(self, host="box"):
         """Types the user and the password that the page shows beside the console. Returns the password."""
         browser = self.browser
         browser.wait_texts(".connection", ["Connected"])
         user, password = browser.texts(".help code")
-        self.ask_for_prompt()
-        for keys, answer in ((f"{user}\n", "Password:"), (f"{password}\n", "debian@box:~$")):
+        self.ask_for_prompt(host)
+        for keys, answer in ((f"{user}\n", "Password:"), (f"{password}\n", f"debian@{host}:~$")):
             browser.press_keys(keys)
             browser.wait(console_ends_with(answer), 180)
         return password
@@ -221,13 +221,13 @@ class Invited(InBrowser, SfTest):
         shown = f"{TERMINAL_ROWS}.map((one) => one.textContent).join('').replace(/\\s/g, '')"
         self.browser.wait(f"{shown}.endsWith('debian@box:~$echo{text}{text}debian@box:~$')", 180)
 
-    def ask_for_prompt(self):
+    def ask_for_prompt(self, host):
         """Presses Enter every ten seconds until the prompt is there. cloud-init's last output may bury the first."""
         pressed = -math.inf
 
         def prompts():
             nonlocal pressed
-            if self.browser.js(console_ends_with("box login:")):
+            if self.browser.js(console_ends_with(f"{host} login:")):
                 return True
             if time.monotonic() - pressed > 10:
                 self.browser.press_keys("\n")
@@ -281,3 +281,32 @@ class Invited(InBrowser, SfTest):
         stored = str(self.bed.sql(self.node.database, "SELECT spec FROM instances"))
         self.assertNotIn(first, stored + self.node.tail())
         self.assertRegex(stored, r'"password_hash": ?"\$6\$')
+
+    @slow
+    def test_the_password_that_the_page_shows_works_after_a_create_a_restore_and_a_clone(self):
+        browser, student = self.browser, self.new_namespace()
+        self.add_image("debian13", self.offer("debian13.qcow2", guest("debian13")))
+        self.sf("image", "share", "debian13", client=self.admin)
+        browser.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-reduced-motion", "value": "reduce"}])
+        self.follow(self.invite(student, "--link"))
+
+        def confirm_and_log_in(button, host):
+            browser.click(button, "dialog button")
+            browser.wait("!!document.querySelector('.steps')")
+            browser.wait("!document.querySelector('.steps')", BOOT_SECONDS)
+            browser.click("Console", "a.main")
+            password = self.log_in_at_console(host)
+            browser.click("Close")
+            browser.click("Snapshots", ".tabs a")
+            return password
+
+        browser.click("Create instance")
+        browser.fill("name", "box")
+        first = confirm_and_log_in("Create", "box")
+        browser.click("Take a snapshot")
+        browser.click("Take it")
+        browser.wait_texts("td .badge", ["Ready"], BOOT_SECONDS)
+        browser.click("Restore")
+        self.assertEqual(first, confirm_and_log_in("Restore", "box"))
+        browser.click("Clone")
+        self.assertNotEqual(first, confirm_and_log_in("Clone", "box-copy"))

@@ -182,6 +182,10 @@ class Browser:
         self.call("Page.reload")
         self.wait("!window.isOld")
 
+    def back(self):
+        history = self.call("Page.getNavigationHistory")
+        self.call("Page.navigateToHistoryEntry", entryId=history["entries"][history["currentIndex"] - 1]["id"])
+
     def click(self, text, selector="button, a"):
         """Clicks the middle of the element with `text`, once it exists, stays in its place, and nothing
         covers it. If the page moves under the pointer, the click has no effect and is repeated."""
@@ -234,6 +238,15 @@ class Browser:
                   " one?.focus(); one?.select?.(); return one === document.activeElement; })()")
         self.type(value)
 
+    def value(self, name):
+        """What the field `name` holds, as soon as it is shown."""
+        return self.wait(f"(() => {{ const one = document.querySelector('[name=\"{name}\"]');"
+                         " return one && [one.value]; })()")[0]
+
+    def error_at(self, name):
+        """Waits for an error at the field `name`, and returns its text."""
+        return self.wait(f"document.querySelector('.field:has([name=\"{name}\"]) .error')?.textContent")
+
     def choose(self, name, label):
         """Selects the shortest option of the list `name` whose label begins with `label`."""
         self.wait(f"""(() => {{
@@ -246,11 +259,11 @@ class Browser:
           return true;
         }})()""")
 
-    def give(self, name, path):
-        """Chooses a file in the file field `name`."""
+    def give(self, name, *paths):
+        """Chooses files in the file field `name`."""
         root = self.call("DOM.getDocument")["root"]["nodeId"]
         field = self.call("DOM.querySelector", nodeId=root, selector=f'[name="{name}"]')["nodeId"]
-        self.call("DOM.setFileInputFiles", files=[str(path)], nodeId=field)
+        self.call("DOM.setFileInputFiles", files=list(map(str, paths)), nodeId=field)
 
     def type(self, text):
         self.call("Input.insertText", text=text)

@@ -76,16 +76,20 @@ class InBrowser:
     def setUp(self):
         super().setUp()
         self.browser.new_page()
-        self.browser.call("Storage.clearDataForOrigin", origin=self.asked().url, storageTypes="local_storage")
+        self.browser.call("Storage.clearDataForOrigin", origin=self.page_url(), storageTypes="local_storage")
         self.browser.screen(1280)
         self.open_page()
 
+    def page_url(self):
+        """The address that the user has of the node."""
+        return self.asked().url
+
     def open_page(self):
-        self.browser.open(f"{self.asked().url}/ui")
+        self.browser.open(f"{self.page_url()}/ui")
         self.browser.wait_text("Log in")
 
     def tearDown(self):
-        own = (self.asked().url, f"blob:{self.asked().url}/", "about:")
+        own = (self.page_url(), f"blob:{self.page_url()}/", "about:")
         self.assertEqual([], [url for url in self.browser.requests if not url.startswith(own)])
         self.assertEqual([], self.browser.complaints)
         super().tearDown()
@@ -97,7 +101,7 @@ class InBrowser:
         self.browser.wait_text("Log out")
 
     def view(self, *path):
-        self.browser.open(f"{self.asked().url}/ui#/{'/'.join(path)}")
+        self.browser.open(f"{self.page_url()}/ui#/{'/'.join(path)}")
 
     def look(self, name, scheme, width):
         """Saves a screenshot, and checks that the page can be read and fits the window."""

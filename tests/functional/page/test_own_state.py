@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the page shows follows from its own state, too: chosen sizes, passwords and bookmarks."""
+
+from support import disk_images
+from support.case import guest
+from support.cluster import BOOT, slow, wait_for
+from support.page_case import JobTest
+
+STEP = "[aria-current=step]"
+PASSWORD = "[aria-label='Copy the password']"
+
+
+class OwnState(JobTest):
+    def take_snapshot(self) -> None:
+        self.browser.click("Snapshots", ".tabs a")
+        self.browser.click("Take a snapshot")
+        self.finish("Take it")
+        self.browser.wait_texts("td .badge", ["Ready"], BOOT)
+
+    def replace(self, button: str) -> dict:
+        """Confirms a dialog that replaces box. Returns the successor, once the page shows it."""
+        old = self.client.show("box")["uuid"]
+        self.finish(button)
+        self.client.wait(old, "deleted")
+        new = self.client.wait("box", "created")
+        self.browser.wait_text(new["uuid"])
+        return new
+
+    def test_a_resize_goes_through_all_its_steps(self) -> None:
+        browser = self.browser
+        self.make_box(disk=[{"size": 2}])
+        self.be_user()
+        browser.pick("Power off", row="box")
+        self.finish("Power off")
+        browser.wait_texts(".list .badge", ["Off"])
+        browser.pick("Resize", row="box")
+        browser.click("Choose the size")
+        browser.fill("memory", "128M")
+        self.finish("Continue")
+        browser.wait_texts(STEP, ["Take a snapshot"], 10)
+        browser.click("Disks")
+        browser.pick("Resize")
+        browser.wait_text("New size: 1 CPU, 128 MiB of memory")
+        self.look_on_both("resize")
+        browser.click("Take a snapshot", ".resize button")
+        self.finish("Take it")
+        browser.click("Resize", ".resize button")
+        self.assertEqual(128, self.replace("Resize")["memory"])
+
+    def test_a_new_size_is_checked_before_the_shutdown(self) -> None:
+        browser, box = self.browser, self.make_box(disk=[{"size": 2}])
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 2, "disk": 4})
+        self.be_user("instances", box["uuid"], "resize")
+        browser.click("Choose the size")
+        for name, wrong, words, right in (("cpus", "3", "2 CPUs more needed, 1 CPU left", "2"),
+                                          ("disk_size", "1G", "cannot shrink", "2G"),
+                                          ("disk_size", "5G", "3 GB of disk more needed, 2 GB of disk left", "3G")):
+            browser.fill(name, wrong)
+            self.submit("Continue")
+            self.assertIn(words, browser.error_at(name))
+            browser.fill(name, right)
+        self.finish("Continue")
+        browser.wait_texts(STEP, ["Shut down"])
+
+    def test_a_restore_takes_the_size_that_is_shown(self) -> None:
+        browser = self.browser
+        image = self.offer("small", disk_images.raw(b"small"))
+        box = self.client.call("POST", "/instances", {"name": "box", "image": image, "memory": 64, "network": []})
+        self.client.wait(box["uuid"], "created")
+        self.be_user("instances", box["uuid"])
+        self.take_snapshot()
+        browser.click("Restore")
+        self.assertEqual("8.0 GiB", browser.wait("document.querySelector('[name=disk_size]')?.placeholder"))
+        browser.fill("disk_size", "8G")
+        self.assertEqual(box["name"], self.replace("Restore")["name"])
+
+    def test_the_bookmark_of_a_console_leads_to_the_successor(self) -> None:
+        browser, box = self.browser, self.make_box()
+        self.be_user("instances", box["uuid"])
+        browser.click("Console", "a.main")
+        browser.wait_texts(".connection", ["Connected"])
+        bookmark = browser.js("location.href")
+        browser.click("Close")
+        for _ in range(2):
+            browser.pick("Rebuild")
+            last = self.replace("Rebuild")["uuid"]
+            browser.wait_texts(".title .badge", ["Running"])
+        # An hour later, the node no longer knows the UUID.
+        for url in (bookmark, bookmark.replace(box["uuid"], "0" * 8 + box["uuid"][8:])):
+            browser.open(url)
+            browser.wait_texts(".connection", ["Connected"])
+            self.assertIn(last, browser.js("location.href"))
+            browser.click("Close")
+
+    @slow
+    def test_a_stopped_machine_has_no_current_usage(self) -> None:
+        browser, box = self.browser, self.make_box()
+        self.be_user("instances", box["uuid"], "usage")
+        browser.wait_text("Busy: ")
+        browser.pick("Power off")
+        self.finish("Power off")
+        browser.wait_text("There are no current figures")
+        self.assertNotIn("Busy: ", browser.text())
+
+    @slow
+    def test_a_restore_shows_no_password_that_is_newer_than_its_snapshot(self) -> None:
+        browser = self.browser
+        box = self.client.create("box", self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
+        wait_for(lambda: self.client.show("box")["agent_state"].startswith("ready"), BOOT, "the agent is ready")
+        self.be_user("instances", box["uuid"])
+        self.take_snapshot()
+        browser.pick("New password")
+        self.submit("Set password")
+        browser.wait_text("The new password of box")
+        self.finish("Close")
+        browser.click("Overview")
+        browser.wait_texts(PASSWORD, ["Copy"])
+        browser.click("Snapshots", ".tabs a")
+        browser.click("Restore")
+        self.replace("Restore")
+        self.assertEqual([], browser.texts(PASSWORD))
