@@ -8,6 +8,8 @@ import { keepForBack, session } from "./session.js";
 import { makeTagFilter, tagsOf } from "./tags.js";
 
 const PAGE = 100; // A page has this many rows.
+const SCREENFUL = 20; // rows
+const TYPING_PAUSE = 300; // milliseconds
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const MIN_UUID_PREFIX = 8;
 const MAX_BESIDE_FILTER = 4; // buttons
@@ -33,7 +35,7 @@ export function makeList(place, options) {
   const bar = h("div", { class: mayChoose && several.length > MAX_BESIDE_FILTER ? "actions chosen wide" : "actions chosen" });
   const rows = h("div", null, loading());
   const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`,
-    value: history.state?.filter, oninput: draw, onchange: () => keepForBack({ filter: filter.value }) });
+    value: history.state?.filter, oninput: drawWhileTyping, onchange: () => keepForBack({ filter: filter.value }) });
   const top = h("div", { class: "tools", hidden: true }, classes?.select, tags?.select, filter, count, bar);
   let chosen = new Set();
   let all = null;
@@ -41,6 +43,7 @@ export function makeList(place, options) {
   let [sorted, texts] = [null, new Map()];
   let sorting = { column: columns[0], sign: 1 };
   let most = PAGE;
+  let typing = null; // a timer
   morph(place, top, rows);
   return (items, selection) => {
     [all, sorted, texts] = [items, null, new Map()];
@@ -70,6 +73,16 @@ export function makeList(place, options) {
       words.every((word) => hasWord(textOf(item), word)));
   }
 
+  /** A whole page takes too long for each keystroke, so the rows below the window follow in the next pause. */
+  function drawWhileTyping() {
+    clearTimeout(typing);
+    typing = setTimeout(() => {
+      typing = null;
+      draw();
+    }, TYPING_PAUSE);
+    draw();
+  }
+
   function draw() {
     if (all.length === 0) filter.value = "";
     const items = matching();
@@ -86,8 +99,8 @@ export function makeList(place, options) {
     return morph(rows, h("table", { class: "list" }, h("caption", null, `The ${noun}s`),
       h("thead", null, h("tr", null, mayChoose && h("td", { class: "choice" }, box("Select all", items)),
         columns.map(heading), h("th", { scope: "col", class: "row-menu" }, unseen("Actions")))),
-      h("tbody", null, items.slice(0, most).map(row))),
-    items.length > most && h("p", { class: "further" }, button(`Show ${Math.min(PAGE, items.length - most)} more`, () => {
+      h("tbody", null, items.slice(0, typing ? SCREENFUL : most).map(row))),
+    !typing && items.length > most && h("p", { class: "further" }, button(`Show ${Math.min(PAGE, items.length - most)} more`, () => {
       most += PAGE;
       draw();
     })));
