@@ -5,7 +5,7 @@ import statistics
 
 from support.case import NodeTest
 from support.cluster import Node, cluster, slow
-from support.crowd import Crowd, uuid
+from support.crowd import FAR, Crowd, uuid
 from support.image_server import Stall
 from support.in_browser import InBrowser
 from support.times import report
@@ -82,14 +82,15 @@ class LargeLists(InBrowser, NodeTest):
             self.node.stop()
             if before == 1:
                 crowd.send_far(first)
+                self.addCleanup(crowd.sql, f"DELETE FROM nodes WHERE name = '{FAR}'")
             crowd.copy_instances(first, (before, count - 1))
             self.node.start()
             self.time_list(f"{count} instances", "vm-1234")
             browser.click("Select vm-12", "input")
             browser.js(REFRESH)
-            for number in range(RUNS):
-                self.client.call("PUT", f"/instances/{first['uuid']}/metadata/tags", {"value": [f"tag{number}"]})
-                browser.wait_texts(".list .tag", [f"tag{number}"])
+            for tag in (f"tag{number}" for number in range(RUNS)):
+                self.client.call("PUT", f"/instances/{first['uuid']}/metadata/tags", {"value": [tag]})
+                browser.wait_texts(".list tr:first-child .tag", [tag])
             self.report_times(f"page, {count} instances: a refresh", 0.05, RUNS)
 
         crowd.sql(f"UPDATE instances JOIN seq_5_to_5 s SET name = 'vm-moved', version = version + 1,"
@@ -98,7 +99,7 @@ class LargeLists(InBrowser, NodeTest):
         self.assertEqual(["Select vm-12", True],
                          browser.js("[document.activeElement.ariaLabel, document.activeElement.checked]"))
 
-    def test_a_class_of_200_takes_no_request_for_each_student(self) -> None:
+    def test_200_students_take_no_request_each(self) -> None:
         teacher = self.new_namespace()
         route = f"/auth/namespaces/{teacher.namespace}"
         self.admin.call("PUT", f"{route}/budget", {"cpus": 400, "memory": 409600, "disk": 6000})

@@ -80,7 +80,8 @@ class Reports(JobTest):
         self.assertEqual([["monday"], ["monday", "tuesday"]], [
             [one["name"] for one in self.client.call("GET", f"/instances/{uuid}/named-snapshots")]
             for uuid in (ann, bob)])
-        self.assertEqual(["ann", "monday", "bob", "tuesday"], browser.texts(".results tbody :is(th, [data-title=Received])"))
+        self.assertEqual(["ann", "monday", "bob", "tuesday"],
+                         browser.texts(".results tbody :is(th, [data-title=Received])"))
 
     def test_cancel_stops_before_the_next_row(self) -> None:
         names = ["one", "three", "two"]
