@@ -14,7 +14,6 @@
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/args/verb.h"
-#include "node/cli/output/terminal.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/ports.h"
 #include "node/types/group.h"
@@ -91,10 +90,8 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     return Fail(Code::kInvalid, "{} must be at least {}", field, schema["minimum"].dump());
   }
   if (field == "user_data" && LooksLikePath(text)) {
-    Warn(
-        fmt::format("user_data is the literal text '{}', not the contents of that file; put them "
-                    "below 'user_data: |'",
-                    text));
+    return Fail(Code::kInvalid,
+                "user_data cannot name the file '{}'; put its contents below 'user_data: |'", text);
   }
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
 }

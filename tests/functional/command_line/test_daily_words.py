@@ -46,8 +46,11 @@ class DailyWords(RunTest):
         self.sf("group", "set", "broken", "--memory", "192")
         self.assertEqual(bad, self.client.show("broken-1")["user_data"])
 
-    def test_a_path_in_place_of_user_data_is_named(self) -> None:
-        self.assertIn("literal text './db.yaml'", self.apply("--dry-run", user_data="./db.yaml"))
+    def test_a_path_in_place_of_user_data_is_refused(self) -> None:
+        lab = {"name": "lab", "instances": [{"name": "db", "image": self.empty, "user_data": "./db.yaml"}]}
+        done = self.run_sf("apply", "-", stdin=json.dumps(lab))
+        self.assertEqual(REFUSED, done.returncode, done)
+        self.assertIn("user_data cannot name the file './db.yaml'", done.stderr)
 
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
         self.apply(ssh_key=SSH_KEY)
