@@ -16,7 +16,6 @@ inline constexpr const char* kInternal = "Internal";
 /// The group of synonyms, and of rare commands and options. Only the reference lists it.
 inline constexpr const char* kOnlyInReference = "Other ways";
 
-
 /// Returns the help of the command that `program` has parsed, as wide as the terminal.
 std::string HelpText(const CLI::App& program);
 

@@ -19,7 +19,7 @@ namespace sf::api::groups {
 namespace {
 
 bool HasPanicked(const Instance& member) {
-  return member.state == InstanceState::kCreated && member.power_state == "on" &&
+  return member.state == InstanceState::kCreated && member.power_state == PowerState::kOn &&
          member.login.boot == BootState::kPanicked;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/output/boot_verdict.h"
 #include "node/cli/ssh/ssh_session.h"
+#include "node/cli/output/boot_verdict.h"
 
 #include <fcntl.h>
 

@@ -106,8 +106,9 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
   bool is_accepted = false;
   const auto done = RunOperation(client, [&] {
     const client::Names instance = {Text(given, "instance")};
-    auto operation = is_plain ? client.Call(endpoints::kExecuteInGuest, instance, {CommandLineOf(given)})
-                              : client.Call(endpoints::kRunInGuest, instance, request);
+    auto operation = is_plain
+                         ? client.Call(endpoints::kExecuteInGuest, instance, {CommandLineOf(given)})
+                         : client.Call(endpoints::kRunInGuest, instance, request);
     is_accepted = operation.has_value();
     return operation;
   });

@@ -48,8 +48,7 @@ std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
 /// The node takes a short secret, because the original's clients may send one.
 Result<json> SecretRequest(const Arguments& given) {
   constexpr std::size_t kMinLength = 12;
-  if (DisplayWidth(Trimmed(Text(given, "key"))) >= kMinLength)
-    return json::object();
+  if (DisplayWidth(Trimmed(Text(given, "key"))) >= kMinLength) return json::object();
   return Fail(Code::kInvalid,
               "the key must have at least {} characters; sf namespace invite generates one",
               kMinLength);
