@@ -121,7 +121,7 @@ class Teacher(PageTest):
         self.fill_form("course")
         browser.click("Create")
         browser.wait_text("1 of 2 failed")
-        self.assertEqual([f"{bob.namespace}/lab"], browser.texts(".results tr:has(.why) th"))
+        self.assertEqual([bob.namespace], browser.texts(".results tr:has(.why) th"))
         self.assertNotIn("course", [one["name"] for one in bob.call("GET", "/images?all=true")])
         self.look_on_both("class-failure")
         self.admin.call("PUT", f"/auth/namespaces/{bob.namespace}/limits", {"cpus": 1})
