@@ -88,7 +88,7 @@ function layoutFields({ columns, hasHeading }) {
   const choices = [[null, "Choose …"], [true, "a heading"], [false, "a person"]];
   const options = choices.map(([value, text]) => h("option", { value: String(value ?? ""), selected: value === hasHeading }, text));
   return [
-    h("fieldset", null, h("legend", null, "Which column names a person? Tick two for a first and a last name."),
+    h("fieldset", null, h("legend", null, "Tick the columns that name a person"),
       h("div", { class: "row" }, columns.map((title, index) => tick(title || `Column ${index + 1}`, `column-${index}`, false)))),
     field("The first row is", "heading", { tag: "select", options }),
   ];
