@@ -21,7 +21,7 @@ SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS
 def patience(seconds):
     """The deadline of every wait, for something that takes an idle machine at most `seconds`.
     It only ends a test that hangs. times.py has the limits that assert something."""
-    return seconds * SLOW + 5
+    return seconds * SLOW + DEADLINE
 
 
 def pause_after(began, shortest=0.1):
