@@ -72,8 +72,8 @@ class Ansible(NodeTest):
         self.assertEqual("deleted", self.client.show(before)["state"])
         task |= {"disks": [f"1@{self.empty}", "1"], "diskspecs": ["size=1,bus=scsi,type=disk"]}
         self.converges(present, "tasked", 1, 192, **task)
-        task |= {"ssh_key": None, "user_data": None}  # Without a config drive, they are refused.
         task |= {"networks": [], "networkspecs": [f"network_uuid={net},address=10.0.3.9,model=e1000"]}
+        del task["ssh_key"], task["user_data"]  # They need a config drive.
         self.converges(present, "tasked", 1, 192, **task, configdrive="none", side_channels=["one"],
                        video={"model": "vga", "memory": 16384, "vdi": "vnc"}, uefi=False,
                        namespace=self.client.namespace)

@@ -115,8 +115,9 @@ class Session(CommandTest):
             self.command(patience=0)("POST", "/instances/never/pause")
         self.assertEqual(406, refused.exception.status)
 
-    def test_unknown_keys_are_ignored(self):
-        self.made("future", something_new={"a": [1]}, provide_dns=True)
+    def test_unknown_keys_are_refused(self):
+        with self.assertRaisesRegex(Refused, "something_new is not a known field"):
+            self.made("future", something_new={"a": [1]})
 
     def test_every_answer_has_a_request_id(self):
         for path in ("/", "/instances", "/nothing"):

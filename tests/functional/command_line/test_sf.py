@@ -284,8 +284,8 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.sf("instance", "delete-after", "only", "never", client=client)
         self.assertIsNone(client.show("only")["delete_at"])
         self.sf("namespace", "add-key", space, "visitor", "-", "--read-only", "--expires", "30d",
-                client=client, stdin="a visitor\n")
-        visitor = self.node.client(space, "a visitor")
+                client=client, stdin="a passing visitor\n")
+        visitor = self.node.client(space, "a passing visitor")
         self.assertIn("only", self.sf("instance", "list", client=visitor))
         self.assertIn("is read-only", self.fails(REFUSED, "instance", "delete", "only", client=visitor))
 

@@ -66,7 +66,7 @@ class Status(SfTest):
         self.assertEqual([], self.events("--since", "2999-01-01", client=ann) + self.events(uuid) + self.events("box"))
 
         self.assertEqual(self.events(client=ann), self.events("--since", "2020-01-01T06:47:00Z", client=ann))
-        self.assertIn("valid types: audit, mutate", self.run_sf("events", "-t", "nosuch", client=ann).stderr)
+        self.assertIn("must be audit, mutate", self.fails(REFUSED, "events", "-t", "nosuch", client=ann))
 
         self.as_admin("namespace", "delete", ann.namespace)
         self.assertIn(f"{ann.namespace}/second from {address}", self.as_admin("--namespace", ann.namespace, "events"))
@@ -124,12 +124,12 @@ class Status(SfTest):
         at_home("use", "system")
         settings = json.loads(pathlib.Path(home, ".shakenfist").read_text())
         self.assertEqual((self.node.url, "system"), (settings["apiurl"], settings["namespace"]))
-        at_home("login", self.as_admin("namespace", "invite", "invited", "--link").strip())
+        at_home("login", self.as_admin("namespace", "invite", "invited", "--keyname", "link", "--link").strip())
         at_home("use", "system")
         at_home("logout")
         self.assertEqual(f"  invited@{self.node.address}\n", at_home("use"))
         self.assertNotIn(SYSTEM_KEY, pathlib.Path(home, ".shakenfist").read_text())
-        self.assertRegex(self.typed("namespace", "invite", "invited", client=self.admin)[1],
+        self.assertRegex(self.typed("namespace", "invite", "invited", "--keyname", "shown", client=self.admin)[1],
                          rf"(?s){self.node.url}/ui#/login/invited/(\w+).*sf login .* --key \1")
 
     def test_logins_at_once_all_stay_in_a_linked_file(self):
