@@ -30,7 +30,9 @@ sf_linked_in(sf_utf8proc PkgConfig::UTF8PROC utf8proc)
 sf_linked_in(sf_yaml PkgConfig::YAML yaml)
 # sf uses only plain tar. The linker must drop the other code of libarchive, which would need all its compressors.
 sf_linked_in(sf_archive PkgConfig::ARCHIVE archive acl)
-target_link_options(sf_archive INTERFACE $<$<BOOL:$<TARGET_PROPERTY:SF_LINKS_IN>>:LINKER:--gc-sections>)
+# Without the second flag, GNU ld finds zlib behind libcurl, and demands it for that dropped code.
+target_link_options(sf_archive INTERFACE
+  "$<$<BOOL:$<TARGET_PROPERTY:SF_LINKS_IN>>:LINKER:--gc-sections;LINKER:--allow-shlib-undefined>")
 
 # Debian has no static fmt, so the parts of sf take all of it from its headers.
 add_library(sf_fmt INTERFACE)
