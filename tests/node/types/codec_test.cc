@@ -36,10 +36,10 @@ TEST_CASE("ReadRequest: an error names the field that is at fault") {
               "ports[1].port is 70000, but must be between 1 and 65535"});
   const auto request = ReadRequest<InstanceCreate>(json::parse(mistake.body));
   REQUIRE_FALSE(request);
-  CHECK(ErrorBody(400, request.error()) == json({{"error", mistake.message},
-                                                 {"field", mistake.field},
-                                                 {"reason", "invalid"},
-                                                 {"status", 400}}));
+  json expected = {
+      {"error", mistake.message}, {"field", mistake.field}, {"reason", "invalid"}, {"status", 400}};
+  if (json::parse(mistake.body).empty()) expected["field_missing"] = true;
+  CHECK(ErrorBody(400, request.error()) == expected);
 }
 
 TEST_CASE("ReadRequest: a null address means none, and an absent one means any") {
