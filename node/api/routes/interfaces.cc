@@ -41,7 +41,10 @@ Result<void> Float(Context& api, const Call& call, const FloatRequest& request) 
 }
 
 Result<void> Defloat(Context& api, const Call& call) {
-  return control::DefloatInterface(api.control, TRY(Resolve(api, call)).uuid);
+  const Interface interface = TRY(Resolve(api, call));
+  TRY(control::DefloatInterface(api.control, interface.uuid));
+  control::WarnIfGroupFloats(api.control, interface, call.warnings);
+  return {};
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {

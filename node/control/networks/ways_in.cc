@@ -267,6 +267,20 @@ Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& ni
                       instance.spec.name, ReferenceTo(group.name_space.value, group.name)));
 }
 
+void WarnIfGroupFloats(const Context& context, const Interface& nic,
+                       std::vector<std::string>& warnings) {
+  const auto instance = context.store.instances.Find(nic.instance);
+  if (!instance || instance->member.group.empty()) return;
+  const auto group = context.store.groups.Find(instance->member.group);
+  const Interfaces requested = group ? RequestedBy(*group) : Interfaces();
+  const auto position = static_cast<std::size_t>(nic.order);
+  if (position >= requested.size() || !requested[position].floating) return;
+  warnings.push_back(fmt::format(
+      "the replacement of {} gets a floating address again; to prevent that: sf group set {} -n "
+      "NETWORK",
+      instance->spec.name, ReferenceTo(group->name_space.value, group->name)));
+}
+
 void WarnOfSources(const Context& context, const Interfaces& interfaces,
                    std::vector<std::string>& warnings) {
   for (const int port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);

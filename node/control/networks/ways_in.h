@@ -48,6 +48,10 @@ Result<void> PassOpenPortsToMembers(Context& context, const Group& before, const
 Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& nic,
                                      const AdmittedPorts& ports);
 
+/// Warns if `nic` belongs to a member whose group gives each replacement a floating address there.
+void WarnIfGroupFloats(const Context& context, const Interface& nic,
+                       std::vector<std::string>& warnings);
+
 /// Warns of each list of sources that admits more clients than its owner may expect, or that
 /// another way into the same guest bypasses.
 void WarnOfSources(const Context& context, const std::vector<InterfaceSpec>& interfaces,

@@ -188,6 +188,7 @@ class Restrictions(SfTest):
         self.assertEqual(([22], member), (open_ports(), self.client.show("web-1")["uuid"]))
         self.warns("does not change what is open", "group", "undo", "web")
         self.assertEqual([22], open_ports())
+        self.warns("replacement of web-1 gets a floating address again", "instance", "defloat", "web-1")
 
     def test_tcp_and_udp_share_the_settings_of_a_port(self) -> None:
         def published() -> list[dict]:
