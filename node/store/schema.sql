@@ -301,7 +301,7 @@ CREATE TABLE instance_groups (
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052
+-- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058
 CREATE TABLE instances (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -350,6 +350,8 @@ CREATE TABLE instances (
   first_created_at DOUBLE NOT NULL DEFAULT 0,
   created_by VARCHAR(255) NOT NULL DEFAULT '',
   keeps_disks TINYINT NOT NULL DEFAULT 0,
+  boot_error TEXT NOT NULL DEFAULT '',
+  member_needs_agent TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   KEY by_node (node,state),
   KEY by_name (namespace,name),
