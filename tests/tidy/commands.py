@@ -63,7 +63,6 @@ DONE = {
     "sf group create": ("tests/functional/instances/test_groups.py", 'sf("create"'),
     "sf group publish": ("tests/functional/instances/test_groups.py", 'sf("publish"'),
     "sf artifact upload": ("tests/functional/command_line/test_sf_files.py", '"artifact", "upload"'),
-    "sf artifact show golden": ("tests/functional/command_line/test_sf_files.py", '"artifact", "show", "gold"'),
     "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
     "cmake -B build": ("tests/package/test_install.py", '"ctest"'),
