@@ -24,7 +24,10 @@ Result<void> WaitUntilOff(ApiClient& client, const Arguments& given, std::string
   InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
   Progress progress("the node keeps asking the guest to shut down");
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
-    if (instance.power_state == PowerState::kOff || client.patience().count() == 0) return true;
+    const PowerState state = instance.power_state;
+    if (state == PowerState::kOff || state == PowerState::kCrashed ||
+        client.patience().count() == 0)
+      return true;
     if (waited >= client.patience()) {
       return Fail(Code::kNotReady,
                   "{} is still {} after {} s; to force it off: sf instance poweroff {}",

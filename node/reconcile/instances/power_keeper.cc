@@ -201,7 +201,8 @@ Result<void> PowerKeeper::Step(const InstanceId& id, PowerAction planned) {
 Result<void> PowerKeeper::CarryOut(PowerAction action, Instance& row, const PowerFacts& facts) {
   const InstanceId& id = row.uuid;
   const bool is_timed =
-      action == PowerAction::kBeginTimedStop || action == PowerAction::kFinishTimedStop;
+      action == PowerAction::kBeginTimedStop ||
+      (action == PowerAction::kFinishStop && facts.pending && facts.pending->is_timed());
   const ActorScope acting(is_timed ? Actor{"timer"} : ActorScope::Current());
   switch (action) {
     case PowerAction::kNone: break;
@@ -218,7 +219,7 @@ Result<void> PowerKeeper::CarryOut(PowerAction action, Instance& row, const Powe
       break;
     case PowerAction::kPressButton: return PressButton(id, facts);
     case PowerAction::kWait: pending_.Reschedule(id, /*was_pressed=*/false); break;
-    case PowerAction::kFinishTimedStop:
+    case PowerAction::kFinishStop:
       TRY(options_.store.instances.WantPowerOff(id));
       pending_.Forget(id);
       options_.rows.Refresh();  // The next plan has kPowerOff or kRecord.

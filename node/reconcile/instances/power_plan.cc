@@ -26,12 +26,17 @@ PowerAction NextForRow(const Instance& row, const PowerFacts& facts) {
 PowerAction NextForRequest(const Instance& row, const PendingRequest& pending,
                            const PowerFacts& facts) {
   using enum PowerAction;
-  if (!DomainRuns(facts)) return pending.is_timed() ? kFinishTimedStop : kForget;
+  if (!DomainRuns(facts)) {
+    // A guest that has died during its shutdown must not be started again.
+    const bool has_died = pending.request == PowerRequest::kShutDown && facts.domain &&
+                          !facts.domain->off_on_purpose && !facts.row_is_stale;
+    return pending.is_timed() || has_died ? kFinishStop : kForget;
+  }
   // A press may hang with its QEMU, so it must not delay a power-off.
   const PowerAction for_row = NextForRow(row, facts);
   if (for_row == kPowerOff || facts.now < pending.next_press) return for_row;
   const bool is_late = facts.now >= pending.deadline;
-  if (pending.is_timed()) return is_late ? kFinishTimedStop : kPressButton;
+  if (pending.is_timed()) return is_late ? kFinishStop : kPressButton;
   if (pending.request == PowerRequest::kReboot && !facts.awaits_reboot) return kForget;
   if (facts.domain && facts.domain->power == PowerState::kPaused) return kWait;
   if (!is_late) return kPressButton;

@@ -52,10 +52,10 @@ enum class PowerAction : std::uint8_t {
   // These are the steps of a pending request.
   kBeginTimedStop,
   kPressButton,
-  kWait,             ///< The guest is paused, so it cannot obey.
-  kFinishTimedStop,  ///< Records that it should be off, whether or not the guest has obeyed.
-  kGiveUp,           ///< The guest has ignored its owner until the deadline.
-  kForget,           ///< The guest has obeyed, or the request no longer applies.
+  kWait,        ///< The guest is paused, so it cannot obey.
+  kFinishStop,  ///< Records that it should be off, whether or not the guest has obeyed.
+  kGiveUp,      ///< The guest has ignored its owner until the deadline.
+  kForget,      ///< The guest has obeyed, or the request no longer applies.
 };
 
 constexpr bool IsStepOfRequest(PowerAction action) {

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A power request takes effect or fails with the reason, also in a guest that boots, is paused or shuts down."""
 
+import os
+import signal
+
 from support.case import guest
 from support.cluster import BOOT, slow, wait_for
 from support.sf_program import REFUSED, SfTest
@@ -72,6 +75,14 @@ class DaemonRestart(PowerTest):
         ask_deaf_guest("poweroffsoft")
         self.wait_power(self.box, "off", 60)
         self.assertEqual(2, self.client.console(self.box).count("TINY BOOTS="))
+
+    def test_a_guest_that_dies_during_its_shutdown_is_not_started_again(self) -> None:
+        self.instance("execute", DEAF)
+        self.request("poweroffsoft")
+        os.kill(self.node.qemu(self.box), signal.SIGKILL)
+        wanted = f"SELECT power_wanted FROM instances WHERE uuid = '{self.box}'"
+        wait_for(lambda: self.bed.sql(self.node.database, wanted) == [["0"]], 30, "the stop is recorded")
+        self.assertFalse(self.node.qemu(self.box))
 
     def test_a_pending_stop_needs_no_database(self) -> None:
         self.instance("execute", DEAF)

@@ -104,14 +104,24 @@ TEST_CASE_METHOD(PowerCase, "NextPowerAction: an owner's request ends with the g
     facts.awaits_reboot = false;
   }
   SECTION("QEMU has ended, so the next boot must not get the request") {
-    Ask(GENERATE(PowerRequest::kShutDown, PowerRequest::kReboot));
+    Ask(PowerRequest::kReboot);
     facts.domain = ActualDomain{GENERATE(PowerState::kOff, PowerState::kCrashed)};
+  }
+  SECTION("the guest has shut down") {
+    Ask(PowerRequest::kShutDown);
+    facts.domain = ActualDomain{PowerState::kOff, /*off_on_purpose=*/true};
   }
   SECTION("the domain is gone") {
     Ask(PowerRequest::kShutDown);
     facts.domain.reset();
   }
   CHECK(Next() == PowerAction::kForget);
+}
+
+TEST_CASE_METHOD(PowerCase, "NextPowerAction: a guest that dies during its shutdown stays off") {
+  facts.domain = ActualDomain{PowerState::kCrashed};
+  Ask(PowerRequest::kShutDown);
+  CHECK(Next() == PowerAction::kFinishStop);
 }
 
 TEST_CASE_METHOD(PowerCase, "NextPowerAction: a stop time is enforced, also on a paused guest") {
@@ -134,7 +144,7 @@ TEST_CASE_METHOD(PowerCase, "NextPowerAction: a stop time is enforced, also on a
   }
   SECTION("the guest obeys") { facts.domain = {.power = PowerState::kOff, .off_on_purpose = true}; }
   SECTION("QEMU crashes") { facts.domain = ActualDomain{PowerState::kCrashed}; }
-  CHECK(Next() == PowerAction::kFinishTimedStop);
+  CHECK(Next() == PowerAction::kFinishStop);
 }
 
 TEST_CASE_METHOD(PowerCase, "NextPowerAction: a timed stop ends with its cause, or in an outage") {
