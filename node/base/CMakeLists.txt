@@ -13,6 +13,7 @@ sf_library(sf_common
   port_ranges.cc
   option_text.cc
   release.cc
+  request_scope.cc
   terminal_text.cc
   text.cc
   text_encoding.cc
@@ -38,7 +39,6 @@ sf_library(sf_base
   metrics.cc
   pci_device.cc
   periodic_job.cc
-  request_scope.cc
   reserved_netblocks.cc
   test_point.cc
   worker_pool.cc)

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "node/base/release.h"
+#include "node/base/request_scope.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/flag_errors.h"
 #include "node/cli/args/global_flags.h"
@@ -96,6 +97,7 @@ Result<int> Run(const CommandLine& line) {
       std::ranges::count(command.verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(line.arguments, "namespace"));
   if (!command.verb.calls.front().OnlyLooks()) client.UseOwnNames();
+  const ActorScope acting({.name_space = client.settings().name_space});  // for ReferenceTo()
   return Execute(client, command, line.style, &Print);
 }
 

@@ -9,6 +9,7 @@
 
 #include "node/base/json_text.h"
 #include "node/base/number.h"
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/cli/client.h"
 #include "node/cli/verbs/rebuild.h"
@@ -196,7 +197,9 @@ bool EndsMember(const LabStep& group, const InstanceView& member) {
 using InstanceIndex = std::multimap<std::string, const InstanceView*>;
 
 /// Says how the sizes and the SSH keys of an instance can change without fresh disks.
-void AddWaysToKeepData(const LabStep& step, std::vector<std::string>& lines) {
+void AddWaysToKeepData(const LabStep& step, const InstanceView& instance,
+                       std::vector<std::string>& lines) {
+  const std::string name = ReferenceTo(instance.name_space, instance.name);
   std::string sizes;
   bool changes_keys = false;
   for (const Difference& difference : step.change.differences) {
@@ -215,11 +218,11 @@ void AddWaysToKeepData(const LabStep& step, std::vector<std::string>& lines) {
     lines.push_back(fmt::format(
         "to keep the data: take a new key out of the file again, and use sf instance add-key {0}; "
         "for a dropped key, first use sf instance remove-key {0}",
-        step.name));
+        name));
   }
   if (!sizes.empty()) {
-    lines.push_back(fmt::format("to keep the data: sf instance stop {}, {}{}", step.name,
-                                WayToKeepData(step.name), sizes));
+    lines.push_back(fmt::format("to keep the data: sf instance stop {}, {}{}", name,
+                                WayToKeepData(name), sizes));
   }
 }
 
@@ -230,8 +233,8 @@ void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& en
     if (instance.group_uuid && !EndsMember(step, instance)) continue;
     AddDisksOf(instance, entry.details);
     entry.losers.push_back(instance.uuid);
+    if (step.step.kind == ObjectKind::kInstance) AddWaysToKeepData(step, instance, entry.details);
   }
-  if (step.step.kind == ObjectKind::kInstance) AddWaysToKeepData(step, entry.details);
   if (step.change.keeps_old_disks == false)
     entry.details.emplace_back("the old disks cannot be kept until the new instance has started");
 }

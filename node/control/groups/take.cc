@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/groups/take.h"
 
+#include "node/base/reference.h"
 #include "node/control/groups/group_members.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/networks/networks.h"
@@ -22,7 +23,7 @@ Result<void> CheckIsolatesJobs(Context& context, const Group& group) {
     return Fail(Code::kConflict,
                 "group {0} is in the network {1}, where a job would reach the spare members and "
                 "all other guests; to isolate them, run sf group set {0} --network {2}",
-                group.name, network->name, kJobsNetwork);
+                ReferenceTo(group.name_space.value, group.name), network->name, kJobsNetwork);
   }
   return {};
 }

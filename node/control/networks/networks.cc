@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/json_text.h"
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/base/uuid.h"
@@ -244,7 +245,7 @@ Result<void> CheckJobsNetworkIsIsolated(Context& context, const InstanceSpec& sp
                  Fail(Code::kConflict,
                       "network {0} is not isolated, so jobs could reach its other guests: delete "
                       "it with sf network delete {0}, or choose a network with -n",
-                      kJobsNetwork));
+                      ReferenceTo(spec.name_space.value, kJobsNetwork)));
 }
 
 Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const InstanceSpec& spec,

@@ -152,7 +152,7 @@ std::vector<Twins> TwinsAmong(const Interfaces& interfaces) {
 std::string BypassInWords(const Twins& twins) {
   return fmt::format(
       "port {} admits only some sources, but anybody can reach port {} at the published port {}; "
-      "limit both, or remove one",
+      "limit both, or unpublish one first",
       twins.port.port, twins.port.to, twins.open.port);
 }
 

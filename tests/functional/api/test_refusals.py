@@ -82,6 +82,19 @@ class Refusals(SfTest):
         self.sf("instance", "start", f"{self.own}/box", client=self.admin)
         self.assertEqual(("deleted", "on"), (self.admin.show(own)["state"], self.client.show(box)["power_state"]))
 
+    def test_advice_names_the_namespace_for_an_administrator(self) -> None:
+        def plan(memory: int, *flags: str, client: Client) -> str:
+            lab = {"name": "lab", "instances": [{"name": "box", **BLANK, "memory": memory, "network": []}]}
+            return self.run_sf("--namespace", self.own, "apply", "-", *flags, stdin=json.dumps(lab), client=client).stdout
+
+        plan(128, client=self.client)
+        self.client.call("POST", "/networks", {"name": "front", "netblock": "auto"})
+        for client, name in ((self.client, "box"), (self.admin, f"{self.own}/box")):
+            self.assertIn(f"sf instance stop {name},", plan(256, "--dry-run", client=client))
+            self.warns(f"sf instance stop {name} ", "instance", "add-interface", name, "-n", "front", client=client)
+            self.sf("instance", "delete", name, client=client)
+            plan(128, client=self.client)
+
     def test_an_administrators_url_deletes_no_image_of_a_tenant(self) -> None:
         artifact = self.client.call("POST", "/artifacts", {"url": self.empty})["uuid"]
         self.client.wait(artifact, "created", kind="artifacts")
