@@ -18,6 +18,8 @@
 namespace sf::cli {
 
 // sf needs the C library and the libcurl of the system that has built it, or newer ones.
-[[gnu::used]] extern const char kStamp[] = SF_CLIENT_STAMP SF_ARCHITECTURE ";" SF_BUILT_ON;
+// No code refers to the stamp, so the linker would drop it.
+[[gnu::used, gnu::retain]] extern const char kStamp[] =
+    SF_CLIENT_STAMP SF_ARCHITECTURE ";" SF_BUILT_ON;
 
 }  // namespace sf::cli
