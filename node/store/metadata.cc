@@ -19,6 +19,13 @@ std::string Change(const std::string& key, const std::optional<json>& value) {
   return fmt::format("metadata {} {}", key, value ? "set" : "deleted");
 }
 
+/// Returns the statement that reads an object's metadata, and whether the object is deleted.
+std::string LockingSelect(const MetadataTable& where) {
+  return fmt::format("SELECT metadata, {} FROM {} WHERE {} = ? FOR UPDATE",
+                     where.limits_deleted ? "state = 'deleted'" : "FALSE", where.table,
+                     where.key_column);
+}
+
 Result<json> ParseMetadata(const std::vector<Row>& rows, const MetadataTable& where,
                            const std::string& object) {
   if (rows.empty()) return Fail(Code::kNotFound, "{} {} not found", where.noun, object);
@@ -64,9 +71,7 @@ Result<void> CheckUnusedBlobMetadata(Session& session, const NamespaceId& holder
 
 Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std::string& object,
                             const std::string& key, const std::optional<json>& value) {
-  const std::string select = fmt::format("SELECT metadata, {} FROM {} WHERE {} = ? FOR UPDATE",
-                                         where.limits_deleted ? "state = 'deleted'" : "FALSE",
-                                         where.table, where.key_column);
+  const std::string select = LockingSelect(where);
   const std::string update =
       fmt::format("UPDATE {} SET metadata = ?, version = version + 1 WHERE {} = ?", where.table,
                   where.key_column);
@@ -95,9 +100,7 @@ Result<void> LockObject(Store& store, const MetadataTable& where, const std::str
 
 Result<bool> EditMetadata(Store& store, const MetadataTable& where, const std::string& object,
                           const std::string& key, const std::function<json(const json&)>& edit) {
-  const std::string select =
-      fmt::format("SELECT metadata, state = 'deleted' FROM {} WHERE {} = ? FOR UPDATE", where.table,
-                  where.key_column);
+  const std::string select = LockingSelect(where);
   bool has_changed = false;
   TRY(store.Together(Finish::kCommit, [&](Store& within) -> Result<void> {
     const auto rows = TRY(within.database.Query(select, object));

@@ -29,7 +29,9 @@ class Expect(NodeTest):
                 ("POST", f"/interfaces/{box['interfaces'][0]['uuid']}/float", {"ports": [22]}, {"open_ports": [22]}),
                 ("POST", f"/networks/{network['uuid']}/dns", {"name": "db", "value": "10.0.0.9"},
                  {"value": "10.0.0.9"}),
-                ("PUT", f"/instances/{box['uuid']}/metadata/owner", {"value": ["ann"]}, {"value": ["ann"]})):
+                *(("PUT", f"{owner}/metadata/owner", {"value": ["ann"]}, {"value": ["ann"]}) for owner in (
+                    f"/instances/{box['uuid']}", f"/groups/{group}", f"/networks/{network['uuid']}",
+                    f"/interfaces/{box['interfaces'][0]['uuid']}", f"/auth/namespaces/{self.client.namespace}"))):
             with self.subTest(path):
                 conditions = (seen, False, False, dict.fromkeys(seen), seen, "yes")
                 self.assertEqual(["not_found", "done", "name_in_use", "conflict", "done", "invalid"],
