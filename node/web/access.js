@@ -71,7 +71,7 @@ function adviceFor(instance, password) {
   if (password) return "Save this console password now. It is not shown again after you reload the page.";
   if (instance.has_password && hasIgnoredPassword(instance)) return "The image has no cloud-init, so only its built-in password works.";
   if (instance.has_password && !session.mayChange) return "The password was shown only once, to the instance's creator.";
-  if (instance.has_password) return "The password was shown only once. You can reset it while the instance is running.";
+  if (instance.has_password) return "The password is no longer available. You can reset it while the instance is running.";
   if (session.mayChange && hasReadyAgent(instance)) return "To log in at the console, click New password.";
   if (session.mayChange && instance.has_agent) return "After the instance boots, click New password to get a console password.";
   return "This instance was created without a console password.";

@@ -73,7 +73,7 @@ export async function ask(title, fields, verb, submit, danger = false) {
   function show(problem) {
     const { control, text } = explain(problem, form);
     const sentences = [failureText({ message: text, isUncertain: problem.isUncertain }),
-      wasUncertain && [404, 409].includes(problem.status) && "Your earlier attempt may have succeeded.",
+      wasUncertain && [404, 406, 409].includes(problem.status) && "Your earlier attempt may have succeeded.",
       problem.field === "expect" && "Close this dialog to see the current state."].filter(Boolean);
     const message = sentences.length > 1 ? [`${sentences[0]}.`, ...sentences.slice(1)].join(" ") : sentences[0];
     wasUncertain ||= problem.isUncertain;

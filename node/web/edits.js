@@ -2,7 +2,7 @@
 // The rules of all forms that change an object. An edit sends only what the user has changed, and never creates. An
 // addition replaces nothing without a question. The node checks both by the request's field `expect`.
 
-import { ask, confirm, say } from "./dialog.js";
+import { ask, confirm, failureText, say } from "./dialog.js";
 import { wrongField } from "./errors.js";
 
 /** Whether the user has changed a control since its form opened. */
@@ -18,11 +18,17 @@ export const asShown = (object, ...fields) => Object.fromEntries(fields.map((nam
 /** Works like ask(), but submits nothing and returns false if the user has changed nothing. */
 export async function askEdit(title, fields, verb, submit, danger) {
   let hasEdits = false;
-  const done = await ask(title, fields, verb, (form, ...progress) => {
+  let partlyDone = ""; // what an earlier attempt has changed before it failed
+  const done = await ask(title, fields, verb, async (form, ...progress) => {
     hasEdits = [...form.querySelectorAll("input, select, textarea")].some(isEdited);
-    return hasEdits && submit(form, ...progress);
+    try {
+      if (hasEdits) await submit(form, ...progress);
+    } catch (error) {
+      partlyDone = error.summary ?? (error.isUncertain ? failureText(error) : partlyDone);
+      throw error;
+    }
   }, danger);
-  if (done && !hasEdits) say("Nothing was changed");
+  if (done && !hasEdits) say(partlyDone || "Nothing was changed", Boolean(partlyDone));
   return done && hasEdits;
 }
 

@@ -31,7 +31,7 @@ const STATUS_WORDS = {
 export const statusInWords = (status) => `${STATUS_WORDS[status] ?? "The request has failed"} (HTTP ${status})`;
 
 // The node's messages end with remedies, some of which only sf or a program can follow.
-const FOR_PROGRAMS = /(^|[\s(])--[a-z]|\bsf [a-z]+ [a-z]|\bto true\b|…\//;
+const FOR_PROGRAMS = /(^|[\s(])--[a-z]|\bsf [a-z]+ [a-z]|\bto true\b|^set [a-z_]+ to\b|…\//;
 
 export const withoutFlags = (message) => message.replace(/ \(sf: [^)]*\)/g, "");
 

@@ -14,7 +14,8 @@ const DAY = 86400; // A day has this many seconds.
 const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
 const USUAL_IF_BUDGETED = { instances: 2, addresses: 0, networks: 1 };
 
-const daysField = () => field("Days until the link expires", "days", { type: "number", min: 1, placeholder: "never" });
+const daysField = () => field("Days until the link expires", "days",
+  { type: "number", min: 1, placeholder: session.hasExpiringKey ? "with your key" : "never" });
 
 /** With `limits` in `more`, the namespace must be new. */
 async function invite(name, { days, read_only: readOnly }, more) {

@@ -57,6 +57,7 @@ async function whenReady(attempt, signal, onWait) {
 
 /**
  * Asks with the warnings of the dry runs. A warning that comes later, as for another size, needs a second click.
+ * `recheck` throws if `content` is no longer true.
  * `disksFrom` is the time from which the new disks have their password. Returns the results of forEach(), or false.
  */
 export async function askToReplace(question, instances) {
@@ -82,6 +83,7 @@ export async function askToReplace(question, instances) {
     const unseen = warnings.filter((one) => !shown.get(instance).includes(one));
     shown.get(instance).push(...unseen);
     if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to continue.`);
+    await question.recheck?.();
     signal.throwIfAborted();
     const made = await call("POST", routeOf(instance), body);
     passOnPassword(instance.uuid, made.uuid, disksFrom);

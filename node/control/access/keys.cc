@@ -99,8 +99,7 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
     }
     if (key.expires_at == 0 || key.expires_at > latest) {
       key.expires_at = latest;
-      request.warnings.push_back(
-          fmt::format("key {} will expire at the same time as your own key", name));
+      request.warnings.emplace_back("the new key will expire at the same time as your own key");
     }
   }
   return key;

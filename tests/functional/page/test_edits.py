@@ -77,6 +77,22 @@ class Edits(JobTest):
         self.assertEqual([{"cpus": 8, "memory": 1024, "disk": 30}, {"cpus": 8, "memory": 4096, "networks": 1}],
                          [self.limits_of(ann), self.limits_of(bob)])
 
+    def test_a_quota_that_is_typed_back_after_a_partial_failure_is_not_called_unchanged(self) -> None:
+        browser, ann, bob = self.browser, self.client, self.new_namespace()
+        for client in (ann, bob):
+            self.set_limits(client, cpus=2)
+        self.be_admin("namespaces")
+        self.select(ann.namespace, bob.namespace)
+        browser.click("Set quota", ".chosen button")
+        shown = browser.wait("(one => one && [one.value])(document.querySelector('dialog [name=cpus]'))")[0]
+        browser.fill("cpus", "4")
+        self.set_limits(bob, cpus=3)
+        self.submit("Save")
+        browser.wait_text("1 of 2 failed")
+        browser.fill("cpus", shown)
+        self.finish("Save")
+        self.assertRegex(browser.wait("document.getElementById('said').textContent"), "1 of 2")
+
     def test_a_limit_that_was_changed_meanwhile_is_not_overwritten(self) -> None:
         browser = self.browser
         self.set_limits(self.client, cpus=2, disk=30)

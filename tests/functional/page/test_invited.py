@@ -170,7 +170,7 @@ class Invited(InBrowser, SfTest):
         self.assertEqual(("lesson", 128, True, 1), (first["disk_spec"][0]["base"], first["memory"],
                                                     first["has_password"], len(first["interfaces"])))
         browser.reload()
-        browser.wait_text("The password was shown only once")
+        browser.wait_text("The password is no longer available")
         self.assertNotRegex(browser.text().replace(first["uuid"], ""), PASSWORD)
         browser.click("Status")
         browser.wait("document.querySelectorAll('.share.full').length === 2")

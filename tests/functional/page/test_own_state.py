@@ -45,6 +45,11 @@ class OwnState(JobTest):
         browser.click("Take a snapshot", ".resize button")
         self.finish("Take it")
         browser.click("Resize", ".resize button")
+        browser.wait_text("The guest has not run since then")
+        for request in ("poweron", "poweroff"):  # Somebody else does this while the dialog is open.
+            self.client.call("POST", f"/instances/box/{request}")
+        self.submit("Resize")
+        browser.wait_text("The guest was started meanwhile")
         self.assertEqual(128, self.replace("Resize")["memory"])
 
     def test_a_new_size_is_checked_before_the_shutdown(self) -> None:

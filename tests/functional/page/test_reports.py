@@ -45,6 +45,7 @@ class Reports(JobTest):
             self.submit("Create")
             error = browser.wait("document.querySelector('dialog .error')?.textContent")
         self.finish("Create")
+        browser.wait_text("The password is no longer available")
         self.assertEqual(["box"], self.names())
         self.assertIn("It is not known whether the change was made", error)
 
