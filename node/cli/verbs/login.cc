@@ -69,13 +69,15 @@ Result<void> CheckIsNotOverridden(const json& login, const Environment& environm
       {"SHAKENFIST_API_URL", "apiurl"},
       {"SHAKENFIST_NAMESPACE", "namespace"},
       {"SHAKENFIST_KEY", "key"}};
+  std::vector<std::string> advice;
   for (const auto& [variable, field] : kVariables) {
     const auto set = environment.find(variable);
     if (set != environment.end() && !set->second.empty() && set->second != TextAt(login, field))
-      return Fail(Code::kConflict,
-                  "{0} is set and overrides this login; to use the login: unset {0}", variable);
+      advice.push_back(fmt::format("{} is set and overrides this login", variable));
   }
-  return {};
+  if (advice.empty()) return {};
+  return Fail(Code::kConflict, "{}; to use the login, unset {}", Joined(advice),
+              advice.size() == 1 ? "it" : "them");
 }
 
 }  // namespace
