@@ -77,7 +77,6 @@ View InstanceRecord() {
               {"Deleted at", &InstanceView::delete_at, Format::kTime, "Will be deleted"},
               {"Agent", &InstanceView::agent_state},
               {"Boot", {&InstanceView::login, &LoginView::boot}},
-              {"Boot error", {&InstanceView::login, &LoginView::error}},
               {"Login user", {&InstanceView::login, &LoginView::user}},
               {"Console port", &InstanceView::console_port},
               {"VDI port", &InstanceView::vdi_port},

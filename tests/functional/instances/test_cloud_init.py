@@ -215,7 +215,7 @@ class FailedUserData(DebianTest):
             self.assertRegex(self.wait_login(name, boot="complete")["error"], "^Failed loading yaml blob.* line 2")
         # The node reads this line if the guest has no agent.
         self.assertIn(".py[WARNING]: Failed loading yaml blob", self.client.console("web-1"))
-        self.assertIn("could not determine a constructor", self.shell("sf instance show web-1"))
+        self.assertIn("could not determine a constructor", self.shell("sf --json instance show web-1"))
         self.assertRegex(self.typed("instance", "list")[1], r"web-1 +Running \(cloud-init failed\)")
         self.shell("sf instance execute web-1 cat /bin/true >got; sf cp web-1:/bin/true copied; cmp got copied")
 
