@@ -85,7 +85,8 @@ class Refusals(SfTest):
     def test_advice_names_the_namespace_for_an_administrator(self) -> None:
         def plan(memory: int, *flags: str, client: Client) -> str:
             lab = {"name": "lab", "instances": [{"name": "box", **BLANK, "memory": memory, "network": []}]}
-            return self.run_sf("--namespace", self.own, "apply", "-", *flags, stdin=json.dumps(lab), client=client).stdout
+            words = ("--namespace", self.own, "apply", "-", *flags)
+            return self.run_sf(*words, stdin=json.dumps(lab), client=client).stdout
 
         plan(128, client=self.client)
         self.client.call("POST", "/networks", {"name": "front", "netblock": "auto"})

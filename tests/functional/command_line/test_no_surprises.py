@@ -79,11 +79,14 @@ class NoSurprises(SfTest):
             self.sf("image", "add", name, self.file())
         self.sf("image", "delete", *names, "--yes")
         self.assertNotIn("absent", self.sf("image", "list"))
+        viewers = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (viewers / "remote-viewer").symlink_to("/bin/false")  # vdiconsole looks for it first.
         for command, options in commands.items():
             for switch in ("", *re.findall(r"(?m)^\| `(?:-\w, )?(--[a-z-]+)` \|", options)):
                 needed = ["--with-content"] if (command, switch) == ("namespace delete", "--children") else []
                 needed += ["--ports", "22"] if command.endswith(" float") else []
-                done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin)
+                done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin,
+                                   PATH=f"{viewers}:{os.environ['PATH']}")
                 self.assertEqual(names, re.findall(r"(?m)^(?:sf: )?(absent\d): ", done.stdout + done.stderr), done)
 
         doomed = {f"{self.own}-{letter}" for letter in "abc"}
@@ -283,7 +286,7 @@ class NoSurprises(SfTest):
         self.assertIn("unless it is renewed", self.client.refused(409, "PUT", "/instances/box", {**box, "lease": True}))
         leased = self.client.insist("PUT", "/instances/box", {**box, "lease": True, "replace": True})
         self.assertEqual(("in_place", True), (leased.json["verdict"], leased.json["loses_disks"]))
-        self.assertIn("8 has no unit, assuming seconds",
+        self.assertIn("delete_after needs a unit",
                       self.apply("--dry-run", instances=[{"name": "x", **BLANK, "delete_after": 8}]).stderr)
 
     def test_a_coming_deletion_is_not_silent_beside_another_change(self):

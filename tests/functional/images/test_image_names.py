@@ -192,7 +192,7 @@ class ImageNames(SfTest):
         self.sf("image", "add", "base", self.file())
         self.sf("group", "roll", "web")
         self.assertEqual(self.listed()["base"]["blob_uuid"], self.client.show("web-1")["disks"][0]["blob_uuid"])
-        self.assertIn("cannot create members: web. Pass --yes", self.fails(REFUSED, "image", "rm", "base"))
+        self.assertRegex(self.fails(REFUSED, "image", "rm", "base"), "pass --yes.*cannot create members: web")
         self.assertEqual(REFUSED, self.typed("image", "rm", "base", keys="n\n")[0])
         self.assertEqual(0, self.typed("image", "rm", "base", keys="y\n")[0])
         self.assertEqual(full_name, self.listed()["base"]["url"])

@@ -10,12 +10,14 @@ import signal
 import subprocess
 import tempfile
 
-from instances import test_after_deletion, test_restore
+from instances import test_after_deletion
 from model import marks
 from support.client import DEADLINE
 from support.cluster import SF, slow, wait_for
 from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, NOT_READY, REFUSED, USAGE
+
+ENDS_UNDO = "pass --yes.*The disks from before the last rebuild will be permanently deleted"
 
 
 @slow
@@ -73,19 +75,20 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.warnings("restore box before --stopped")
         self.instance("poweron box")
         newest = self.write()
-        self.assertEqual(test_restore.ENDS_UNDO, self.warnings("restore box before --stopped"))
+        self.assertRegex(self.refused(REFUSED, "restore box before --stopped"), ENDS_UNDO)
+        self.instance("restore box before --stopped --yes")
         self.instance("restore box --undo")
         self.assertEqual(newest, self.read())
 
-    def test_an_interrupted_restore_continues_and_its_repeat_is_refused_or_warns(self):
+    def test_an_interrupted_restore_continues_and_its_repeat_is_refused(self):
         self.snapshot()
         for line in ("restore box before", "rebuild box --snapshot before"):
             old = self.place()[1]
             with libvirt_held(self.node):
-                self.assertIn("the restore continues", self.interrupt(line, old))
+                self.assertIn("the restore continues", self.interrupt(f"{line} --yes", old))
                 self.assertIn("already being restored", self.refused(REFUSED, line))
             self.wait_kept({old: True})
-            self.assertEqual(test_restore.ENDS_UNDO, self.warnings(line))
+            self.assertRegex(self.refused(REFUSED, line), ENDS_UNDO)
 
     def test_an_interrupted_rebuild_or_undo_continues_and_is_not_repeated_silently(self):
         written = self.write()

@@ -71,7 +71,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         return self.here.wait(self.here.call("POST", "/instances", self.request(name, **fields))["uuid"], "created")
 
     def refusal(self, **fields):
-        answer = self.here.request("POST", "/instances", self.request(**fields))
+        answer = self.here.request("POST", "/instances", self.request("refused", **fields))
         return answer.status, answer.json["reason"], answer.json["error"]
 
     def xml(self, instance):
@@ -93,13 +93,14 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         self.reboot_with(bus01={})
         clients = [self.nodes[number % 2].client("team", self.here.key) for number in range(16)]
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
-            answers = list(pool.map(lambda client: client.request("POST", "/instances", self.request()), clients))
+            answers = list(pool.map(lambda client, number: client.request(
+                "POST", "/instances", self.request(f"job{number}")), clients, range(16)))
         self.assertEqual({(200, None): 1, (507, "device_busy"): 15},
                          collections.Counter((one.status, one.json.get("reason")) for one in answers))
         winner = self.here.wait(next(one.json["uuid"] for one in answers if one.status == 200), "created")
         self.assertEqual((["01", "01"], "q35"), (self.buses(winner), winner["machine_type"]))
         self.check_real_libvirt_takes(winner)
-        self.here.call("POST", "/instances/job/poweroff")
+        self.here.call("POST", f"/instances/{winner['uuid']}/poweroff")
         (self.pci.folder / "devices/0000:01:00.1").unlink()
         self.restart()
         self.assertEqual("device_busy", self.refusal()[1])

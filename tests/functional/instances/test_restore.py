@@ -16,8 +16,6 @@ from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
-ENDS_UNDO = "sf: warning: this deletes the disks that box had before its last restore or rebuild\n"
-
 
 class MarkedBox(SfCommands, ThreeNodes):
     hosts = ("h1", "h2")
@@ -85,10 +83,7 @@ class MarkedBox(SfCommands, ThreeNodes):
         self.limit(disk=None)
 
     def rebuild(self, *flags):
-        ends_undo = "--snapshot" in flags and "undo_until" in self.client.show("box")
-        done = self.run_sf("--json", "instance", "rebuild", "box", *flags)
-        self.assertEqual((0, ENDS_UNDO if ends_undo else ""), (done.returncode, done.stderr), flags)
-        return json.loads(done.stdout)
+        return json.loads(self.sf("--json", "instance", "rebuild", "box", *flags, "--yes"))
 
     def change(self, **fields):
         answer = self.client.insist("PUT", "/instances/box", {**self.request, "replace": True, **fields})
@@ -149,7 +144,7 @@ class Returns(MarkedBox):
                                     (USAGE, "rebuild box --disk-size 9", "requires a snapshot"),
                                     (USAGE, "rebuild box --undo --cpus 2", "cannot be used with --undo"),
                                     (USAGE, "rebuild box other --snapshot before", "either an image"),
-                                    (NOT_FOUND, "rebuild box --snapshot after", "box has before"),
+                                    (NOT_FOUND, "rebuild box --snapshot after", "the instance has before"),
                                     (NOT_FOUND, "rebuild fox --snapshot before", "instance fox not found"),
                                     (REFUSED, "rebuild box --snapshot before --disk-size 1", "at least 2 GB"),
                                     (REFUSED, "rebuild box --undo", "no rebuild to undo"),
@@ -236,7 +231,8 @@ class Returns(MarkedBox):
         self.snapshot()
         for step in ("build:claim", "build:take_over"):
             self.interrupt_undo(step)
-            self.warns("go to lost-found", "instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
+            self.warns("go to lost-found", "instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name,
+                       "--yes")
             self.other.start()
             wait_for(lambda: list(self.other.set_aside().values()) == [False], 30, "the disks stay")
             for node in self.nodes:

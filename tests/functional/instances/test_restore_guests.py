@@ -14,7 +14,7 @@ from support.sf_program import SfTest
 @slow
 class Machines(SfTest):
     def rebuild(self, name, *flags):
-        self.sf("instance", "rebuild", name, *flags)
+        self.sf("instance", "rebuild", name, *flags, "--yes")
         return self.client.show(name)["uuid"]
 
     def test_the_tpm_returns(self):

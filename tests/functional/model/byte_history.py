@@ -364,7 +364,8 @@ class ByteHistory(contextlib.AbstractContextManager):
         self.ledger.deleted.remove(machine)
         name = self.rng.choice(list(machine.snapshots))
         earlier = dataclasses.replace(machine.snapshots[name][0], predecessor=None)
-        self.welcome_back(self.sf_instance(owner, "restore", earlier.uuid, name)["uuid"], earlier, earlier.memory)
+        made = self.sf_instance(owner, "restore", earlier.uuid, name, "--yes")
+        self.welcome_back(made["uuid"], earlier, earlier.memory)
 
     @step(4)
     def clone(self, owner):

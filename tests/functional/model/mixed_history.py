@@ -54,7 +54,7 @@ class MixedHistory(ByteHistory):
             return False
         name, stopped = self.rng.choice(list(machine.snapshots)), self.rng.random() < 0.6
         earlier = dataclasses.replace(machine.snapshots[name][0], name=machine.name)
-        words = "restore", f"{owner}/{machine.name}", name, *["--stopped"] * stopped
+        words = "restore", f"{owner}/{machine.name}", name, "--yes", *["--stopped"] * stopped
         for _ in range(self.rng.choice((1, 2))):
             is_interrupted = self.rng.random() < 0.3
             uuid = self.interrupt(machine, *words) if is_interrupted else self.sf_instance(owner, *words)["uuid"]
