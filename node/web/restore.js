@@ -42,10 +42,10 @@ async function restoreLiving(snapshot, button, sizes) {
   const loss = snapshot.has_run_since ? "The guest has run since then, and its changes will be lost." : "The guest has not run since then.";
   let knowsOfLoss = snapshot.has_run_since;
   const recheck = async () => {
-    if (knowsOfLoss) return;
     const snapshots = await get(path("instances", instance.uuid, "named-snapshots"));
-    knowsOfLoss = snapshots.find(({ name }) => name === snapshot.name)?.has_run_since;
-    if (knowsOfLoss) throw new Error(`The guest was started meanwhile, and its changes will be lost. Click ${button} again to continue.`);
+    if (knowsOfLoss || !snapshots.find(({ name }) => name === snapshot.name)?.has_run_since) return;
+    knowsOfLoss = true;
+    throw new Error(`The guest was started meanwhile, and its changes will be lost. Click ${button} again to continue.`);
   };
   return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
     disksFrom: snapshot.created_at, recheck,
