@@ -76,7 +76,7 @@ Result<void> CheckIsNotOverridden(const json& login, const Environment& environm
       advice.push_back(fmt::format("{} is set and overrides this login", variable));
   }
   if (advice.empty()) return {};
-  return Fail(Code::kConflict, "{}; to use the login, unset {}", Joined(advice),
+  return Fail(Code::kConflict, "{}; to use the login, unset {}", fmt::join(advice, ", "),
               advice.size() == 1 ? "it" : "them");
 }
 
