@@ -59,8 +59,8 @@ def test_no_secret_is_in_it(node: Machine) -> None:
     does("users and the operator bring secrets", node, f"""set -e; cat >/user-data
         echo {MARK}-smtp | sf-node notify --mail ops@example.org --smtp smtps://ops@{nowhere} \\
           --webhook https://{nowhere}/hooks/{MARK}-hook --heartbeat https://{nowhere}/ping/{MARK}-beat
-        sf namespace create team; sf namespace add-key team ci {MARK}-key
-        sf --namespace team --key {MARK}-key instance list
+        sf namespace create team; sf namespace add-key team ci {MARK}-tenant-key
+        sf --namespace team --key {MARK}-tenant-key instance list
         sf instance create box 1 128 -d 1 -u /user-data -m note={MARK}-metadata""", typed=USER_DATA)
     refuses("a wrong key is refused", node, f"sf --key {MARK}-wrong instance list", "wrong key")
     refuses("an image is not fetched", node,

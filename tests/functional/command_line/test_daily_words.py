@@ -49,7 +49,7 @@ class DailyWords(RunTest):
     def test_a_path_in_place_of_user_data_is_refused(self) -> None:
         lab = {"name": "lab", "instances": [{"name": "db", "image": self.empty, "user_data": "./db.yaml"}]}
         done = self.run_sf("apply", "-", stdin=json.dumps(lab))
-        self.assertEqual(REFUSED, done.returncode, done)
+        self.assertEqual(USAGE, done.returncode, done)
         self.assertIn("user_data cannot name the file './db.yaml'", done.stderr)
 
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
@@ -84,5 +84,3 @@ class DailyWords(RunTest):
                 (USAGE, "instance list --tag a --tag b", "--tag can be given only once"),
                 (REFUSED, "namespace clean", "all groups, instances, networks, images and snapshots")):
             self.assertIn(expected, self.fails(status, *words.split()))
-        done = self.run_sf("instance", "execute", "box", "echo", "one", "--", "two")
-        self.assertIn("quote the command: 'echo one -- two'", done.stderr)

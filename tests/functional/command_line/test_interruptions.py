@@ -126,7 +126,9 @@ class OtherCommands(Interrupting, SfTest):
         self.client.create("slow", url, side_channels=["sf-agent"], ssh_key=SSH_KEY,
                            network=[{"network_uuid": "default"}])
         self.check("continues in the background", "instance", "await", "slow")
-        self.check("continues in the background", "instance", "create", "twin", "1", "128", "-d", url)
+        for number in SIGNALS:
+            creating = self.start("instance", "create", f"other{number.value}", "1", "128", "-d", url)
+            self.assertIn("continues in the background", self.interrupt(creating, number))
         self.check("if the cluster has accepted it", "instance", "pause", "slow")
         self.check("cancelling the request", "instance", "execute", "slow", "true")
         self.check("may still have the key", "instance", "remove-key", "slow", SSH_KEY)

@@ -85,7 +85,7 @@ class Tags(SfTest):
         db = self.client.show("db")["uuid"]
         self.warns("the next sf apply resets its tags", "instance", "tag", "db", "old")
         self.take_snapshot(db, "now")
-        self.run_sf("instance", "create", "copy", "--snapshot", "db/now", "--tag", "new").check_returncode()
+        self.sf("instance", "create", "copy", "--snapshot", "db/now", "--tag", "new", "-I", "")
         self.assertEqual(["old", "new"], self.client.show("copy")["metadata"]["tags"])
         self.sf("apply", "-", stdin=lab)
         self.assertNotIn("tags", self.client.show(db)["metadata"])

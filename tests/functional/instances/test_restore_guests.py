@@ -38,7 +38,7 @@ class Machines(SfTest):
         self.sf("instance", "delete", "tpm")
         self.sf("instance", "restore", "tpm", "stopped")
         self.assertEqual(first + 1, starts(self.client.show("tpm")["uuid"]))
-        self.warns("a new TPM", "instance", "create", "twin", "--snapshot", "tpm/stopped")
+        self.warns("a new TPM", "instance", "create", "twin", "--snapshot", "tpm/stopped", "-I", "")
         self.sf("instance", "delete", "tpm", "twin")
 
     def test_the_uefi_variables_return(self):

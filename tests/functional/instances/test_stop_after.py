@@ -181,7 +181,9 @@ class StopAfter(SmallCluster):
         for number in range(2):
             self.running(f"other{number}", cpus=NODE_CPUS, placed_on=home)
             for command in self.fails(REFUSED, "instance", "start", "box").rpartition(": ")[2].split("&&"):
-                self.run_sf(*command.split()[1:]).check_returncode()
+                # The second restore asks before it deletes the disks that the first one has kept.
+                answer = ["--yes"] if "restore" in command and number > 0 else []
+                self.run_sf(*command.split()[1:], *answer).check_returncode()
             moved = self.client.show("box")
             self.assertEqual(("on", True), (moved["power_state"], moved["node"] != home))
             home = moved["node"]
