@@ -146,9 +146,9 @@ class Groups(GroupNodes, SfTest):
         upload = self.client.call("POST", "/upload")["uuid"]
         self.client.call("POST", f"/upload/{upload}", b"no disk")
         junk = self.client.call("POST", "/artifacts/upload/junk", {"upload_uuid": upload})["source_url"]
-        self.client.call("POST", "/groups/web", {"instance": {"disk": [{"base": junk}]}})
-        wait_for(lambda: "not a disk image" in str(self.show()["problem"]), 30, "it says what is wrong", self.show)
-        self.nodes[0].wait_problem("group system/web: .*not a disk image")
+        self.assertIn("not a disk image",
+                      self.client.refused(400, "POST", "/groups/web", {"instance": {"disk": [{"base": junk}]}}))
+        self.nodes[0].wait_problem("group system/web: .*404")
         left = [one for one in self.herd().values() if one["uuid"] in {old["uuid"] for old in after.values()}]
         self.assertEqual([("created", 80)] * 3, [(one["state"], one["memory"]) for one in left])
         self.client.call("POST", "/groups/web/undo")
