@@ -47,10 +47,10 @@ class KeyHistory(SfTest):
         self.trust(self.ann, hers)
         kept.append(self.add_key(hers, self.team, "by-trust"))
         done = self.run_sf("namespace", "delete-key", self.team.namespace, "ann", client=self.team)
-        self.assertEqual((0, ""), (done.returncode, done.stdout), done.stderr)
+        self.assertEqual((0, ""), (done.returncode, done.stderr))
         commands = [f"delete-key {self.team.namespace} {name}" for name in ("added", "deploy", "by-trust")]
         commands += [f"delete-key {friend.namespace} abroad", f"remove-trust {self.team.namespace} {hers.namespace}"]
-        self.assertCountEqual(commands, [line.partition("sf namespace ")[2] for line in done.stderr.splitlines()])
+        self.assertCountEqual(commands, [line.partition("sf namespace ")[2] for line in done.stdout.splitlines()])
         for client in kept:
             client.log_in()
 

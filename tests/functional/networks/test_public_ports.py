@@ -209,7 +209,7 @@ class PublicPorts(ThreeNodes):
             answer = self.here.request("POST", "/instances/far/public-ports", {"port": port})
             self.assertEqual(status, answer.status)
             self.assertIn(cause, answer.json["error"])
-        self.here.refused(400, "POST", "/instances/far/ports", {"port": PRIVATE, "public": True})
+        self.here.refused(403, "POST", "/instances/far/ports", {"port": NOT_GRANTED, "public": True})
         self.here.refused(409, "POST", "/groups", {"name": "shop", "keep": 0, "ports": [
             {"port": PUBLIC, "public": True}], "instance": {"cpus": 1, "memory": 64, "disk": [{"size": 1}],
                                                             "network": [{"network_uuid": "other"}]}})
