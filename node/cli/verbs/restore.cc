@@ -255,6 +255,7 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
                   flag);
   }
   verb.body = nullptr;
+  verb.prepare = nullptr;
   verb.run = &CloneFromSnapshot;
   return {};
 }
