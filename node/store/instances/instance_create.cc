@@ -162,6 +162,9 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     Capacity needs = RoomOf(made, /*overhead_mb=*/0);
     needs.disk_gb += KeptDisksGb(made, options.predecessor);
     TRY(ClaimCapacity(session, made.node, needs, /*has_place=*/false));
+    // Without limits, the namespace's lock is shared, so another create may have taken the name.
+    if (options.first && made.member.group.empty() && !options.predecessor)
+      TRY(options.first(session, made));
     made.delete_at =
         options.keeps_deadline ? options.predecessor->delete_at : NewDeadline(made.spec, rules.now);
     refused = false;
