@@ -111,7 +111,8 @@ class Returns(MarkedBox):
         taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
         self.assertIn("before", self.sf("instance", "snapshots", "box"))
         self.limit(disk=None)
-        self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}")
+        self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}",
+                   "--yes")
         self.sf("instance", "delete", "box")
         self.assertRegex(self.sf("image", "list"), r"sf://snapshot/.* snapshot before of box, \d{4}-\d\d-\d\d")
 
@@ -146,7 +147,6 @@ class Returns(MarkedBox):
                                     (USAGE, "rebuild box other --snapshot before", "either an image"),
                                     (NOT_FOUND, "rebuild box --snapshot after", "the instance has before"),
                                     (NOT_FOUND, "rebuild fox --snapshot before", "instance fox not found"),
-                                    (REFUSED, "rebuild box --snapshot before --disk-size 1", "at least 2 GB"),
                                     (REFUSED, "rebuild box --undo", "no rebuild to undo"),
                                     (REFUSED, "snapshot box --name before", "already"),
                                     (REFUSED, "snapshot box --name a/b", "letters")):

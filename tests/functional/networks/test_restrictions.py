@@ -3,7 +3,6 @@
 test_isolation sends the packets."""
 
 import json
-import tempfile
 import re
 from typing import Any
 
@@ -124,13 +123,13 @@ class Restrictions(SfTest):
         self.box()
         self.client.take_named_snapshot("box", "first")
         before = self.client.show("box")["interfaces"]
-        home = self.enterContext(tempfile.TemporaryDirectory())  # A clone gets the user's SSH key.
         for line in ("instance float box", f"instance float box --from {OFFICE}",
                      f"interface float {before[0]['uuid']}",
                      "instance add-interface box -f front", "instance create new 1 128 -d 1 -f front",
                      "instance create new 1 128 -d 1 -N network_uuid=front,float=true",
                      "instance create new --snapshot box/first -f front", "group create web 1 128 -d 1 -f front"):
-            self.assertRegex(self.fails(USAGE, *line.split(), HOME=home), "--ports is missing.*22,443.* all ", line)
+            key = ("-I", "") if "--snapshot" in line else ()
+            self.assertRegex(self.fails(USAGE, *line.split(), *key), "--ports is missing.*22,443.* all ", line)
         nic = {"network_uuid": "front", "float": True}
         snapshot, = self.client.call("GET", "/named-snapshots")
         for method, path, request in (
