@@ -146,7 +146,7 @@ class Https(ThreeNodes):
     def test_a_console_passes_through_any_node(self):
         self.log.write_text("the last line\n")
         for node in self.nodes:
-            done = self.sf("instance", "console", "web1", SHAKENFIST_API_URL=node.url,
+            done = self.sf("instance", "console", "team/web1", SHAKENFIST_API_URL=node.url,
                            SHAKENFIST_CACERT=str(self.authority.file))
             self.assertEqual((0, "the last line\n"), (done.returncode, done.stdout), done.stderr)
 

@@ -158,7 +158,7 @@ class Returns(MarkedBox):
         self.client.refused(409, "DELETE", f"/artifacts/{taken['artifact_uuid']}/versions/1")
 
         self.fail_snapshot("more")
-        self.assertIn("has failed", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "more"))
+        self.assertIn("more failed", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "more"))
         self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
         self.snapshot("more")
         self.assertEqual(self.first["uuid"], self.place()[1])

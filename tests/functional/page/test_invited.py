@@ -28,7 +28,8 @@ class Invited(InBrowser, SfTest):
         return self.node
 
     def invite(self, client, *flags):
-        return self.sf("namespace", "invite", client.namespace, *flags, client=self.admin).strip()
+        name = () if "--keyname" in flags else ("--keyname", "invited", "--replace")
+        return self.sf("namespace", "invite", client.namespace, *name, *flags, client=self.admin).strip()
 
     def follow(self, link):
         self.browser.open(link)
