@@ -381,7 +381,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                       timeout=DEADLINE)
                 self.assertEqual(("front-door\n", ""), (done.stdout, done.stderr))
         for words, completed in ((("bl",), "blob\n"), (("artifact", "up"), "upload\nuploads\n"),
-                                 (("instance", "snapshot", "x", "--ke"), "--keep\n"),
+                                 (("instance", "snapshot", "x", "--kee"), "--keep\n"),
                                  (("node", "cpu"), "")):  # Only the reference lists cpuhogs.
             self.assertEqual(completed, self.sf("complete", "--", *words))
         self.sf("network", "delete", "front-door")

@@ -111,6 +111,11 @@ class ByteHistory(contextlib.AbstractContextManager):
     def any_owner(self):
         return self.rng.choice(list(self.clients))
 
+    @staticmethod
+    def actor_with(word, actor, owner):
+        """A bare name is refused if it means another image for the caller, so only the owner uses one."""
+        return actor if not word or word.startswith("sf://") else owner
+
     def actor_for(self, owner):
         return self.rng.choice((owner, owner, "system"))
 
@@ -286,7 +291,9 @@ class ByteHistory(contextlib.AbstractContextManager):
     @step(15)
     def create(self, owner):
         actor, name = self.actor_for(owner), self.rng.choice(PLAIN)
-        base = self.ledger.look_up(actor, owner, self.any_word(owner))
+        word = self.any_word(owner)
+        actor = self.actor_with(word, actor, owner)
+        base = self.ledger.look_up(actor, owner, word)
         if (owner, name) in self.ledger.machines or not base.fits:
             return False
         made = self.must(actor, "POST", "/instances", {"name": name, "namespace": owner, **self.settings(base.word)})
@@ -419,6 +426,7 @@ class ByteHistory(contextlib.AbstractContextManager):
         if not (machine := self.any_machine(owner, PLAIN)):
             return False
         actor, word = self.actor_for(owner), self.rng.choice((None, self.any_word(owner)))
+        actor = self.actor_with(word, actor, owner)
         base = self.ledger.look_up(actor, owner, word) if word else dataclasses.replace(
             machine.base, file=self.ledger.newest(actor, machine.base.full_name) or machine.base.file)
         self.replace(machine, base, actor, "POST", f"/instances/{machine.uuid}/rebuild", {"image": word})
@@ -428,7 +436,8 @@ class ByteHistory(contextlib.AbstractContextManager):
         if not (machine := self.any_machine(owner, PLAIN)):
             return False
         actor = self.actor_for(owner)
-        base = self.base_of_change(actor, owner, machine)
+        base = self.base_of_change(owner, owner, machine)
+        actor = self.actor_with(base.word, actor, owner)
         self.replace(machine, base, actor, "PUT", f"/instances/{machine.uuid}",
                      {"name": machine.name, "replace": True, "placed_on": self.rng.choice((None, *self.nodes)),
                       **self.settings(base.word)})
