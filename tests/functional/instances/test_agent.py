@@ -170,8 +170,8 @@ class Agent(ThreeNodes):
         failed = self.ended(self.ask("put", blob_uuid=blob, path="/tmp/full/x", mode=420), ["error"])
         self.assertEqual("put-blob: cannot write all of /tmp/full/x; is the disk full?", failed["error_message"])
         disk = self.asked.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]["blob_uuid"]
-        wait_for(lambda: self.third.call("GET", f"/instances/{self.uuid}/snapshot")[0]["state"]
-                 == "created", 60, "there is a blob larger than an upload", self.nodes[0].tail)
+        wait_for(lambda: [one["state"] for one in self.third.call("GET", f"/instances/{self.uuid}/snapshot")][:1]
+                 == ["created"], 60, "there is a blob larger than an upload", self.nodes[0].tail)
         failed = self.ended(self.ask("put", blob_uuid=disk, path="/tmp/x", mode=420), ["error"])
         self.assertRegex(failed["error_message"], "is larger than 4194304 bytes")
         large = self.ended(self.ask("execute", command_line="head -c 5242880 /dev/zero >/tmp/big"))

@@ -466,8 +466,10 @@ class ByteHistory(contextlib.AbstractContextManager):
             answer = self.must(owner, "POST", "/groups", request)
         else:
             return False
-        self.judge(answer.status == 200, base.file is not None)
-        if base.file:
+        # An unusable image is refused if the request changes the disks. Otherwise the group reports it later.
+        is_refused = not base.fits and answer.status == 400
+        self.judge(answer.status == 200, base.file is not None and not is_refused)
+        if base.file and not is_refused:
             self.follow_group(owner, answer.json["uuid"], base)
 
     def follow_group(self, owner, uuid, base):
