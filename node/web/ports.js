@@ -74,7 +74,7 @@ export async function publish(at, { changed }) {
       : call("POST", isPublic ? at.replace(/ports$/, "public-ports") : at, request);
     await sent.catch((error) => {
       if (error.field !== "expect") throw error;
-      throw wrongField("port", `Port ${port} is already published. Close it first, also to publish it for both TCP and UDP, or change its sources.`);
+      throw wrongField("port", `Port ${port} is already published. Close it first, also to add a protocol, or change its sources.`);
     });
   });
   if (done) changed(`Published port ${port}`);
