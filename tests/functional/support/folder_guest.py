@@ -21,7 +21,7 @@ from support.client import DEADLINE
 from support.cluster import LONG, SF
 
 NOBODY = 65534
-INSTANCE = {"uuid": "0" * 32, "name": "box", "state": "created", "power_state": "on", "lease": True,
+INSTANCE = {"uuid": "0" * 32, "name": "box", "namespace": "me", "state": "created", "power_state": "on", "lease": True,
             "login": {"user": "me", "host_keys": ["ssh-ed25519 AAAA"], "boot": "complete", "from_agent": True}}
 
 # With CUT_INPUT or CUT_OUTPUT, the connection of a copy breaks after this number of bytes. It cannot multiplex.
