@@ -3,6 +3,7 @@
 
 #include "node/store/groups/group_store.h"
 
+#include "node/types/error.h"
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
 
@@ -240,7 +241,10 @@ TEST_CASE("GroupStore: fifty callers take fifty different members", "[host]") {
   }
   const std::int64_t before = store.database.statements();
   REQUIRE(store.groups.Take(store.group, {.name = "first"}));
-  CHECK(store.database.statements() - before <= 3 + 2);  // with the limits of the transaction
+  CHECK(store.database.statements() - before <= 4 + 2);  // with the limits of the transaction
+  const auto twins = Race(8, [&](int) { return store.groups.Take(store.group, {.name = "twin"}); });
+  CHECK(Succeeded(twins) == 1);
+  for (const auto& one : twins) CHECK((one || one.error().reason == Reason::kNameInUse));
   const auto taken = Race(
       50, [&](int i) { return store.groups.Take(store.group, {.name = fmt::format("ci-{}", i)}); });
   std::set<std::string> different;
@@ -248,7 +252,7 @@ TEST_CASE("GroupStore: fifty callers take fifty different members", "[host]") {
     if (one) different.insert(one->value);
     if (!one) CHECK(one.error().code == Code::kNotReady);
   }
-  CHECK(different.size() == 49);
+  CHECK(different.size() == 48);
   CHECK(store.Count("SELECT COUNT(*) FROM instances WHERE group_uuid <> ''") == 0);
 }
 

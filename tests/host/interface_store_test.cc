@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "node/types/error.h"
 #include "tests/catch.h"
 #include "tests/host/test_networks.h"
 
@@ -129,6 +130,22 @@ TEST_CASE("InterfaceStore: fifty concurrent creates in a /29 get its five addres
   }
   store.CheckNothingLeft();
   CHECK(store.CreateIn({id})->interfaces.at(0).ipv4 == "10.0.0.2");
+}
+
+TEST_CASE("InstanceStore: only one of several creates on different nodes gets a name", "[host]") {
+  NetworkTestStore store;
+  constexpr int kNodes = 8;
+  for (int i = 0; i < kNodes; ++i) store.AddNode(fmt::format("m{}", i).c_str(), {99, 99999, 99999});
+  for (const char* name : {"one", "two", "three"}) {
+    const auto made = Race(kNodes, [&](int i) {
+      Instance wanted = store.Wanted();
+      wanted.spec.name = name;
+      return store.instances.Create(wanted, NetworkTestStore::Ranked({fmt::format("m{}", i)}), {},
+                                    {}, /*needs_free_name=*/true);
+    });
+    CHECK(Succeeded(made) == 1);
+    for (const auto& one : made) CHECK((one || one.error().reason == Reason::kNameInUse));
+  }
 }
 
 TEST_CASE("InterfaceStore: without a free address, no other node is tried", "[host]") {

@@ -10,7 +10,6 @@
 #include "node/control/instances/replacement.h"
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
-#include "node/store/instances/instance_names.h"
 #include "node/store/instances/stop_times.h"
 
 namespace sf::control {
@@ -76,12 +75,9 @@ Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& r
     };
     return context.store.instances.Create(row, placement, succeed);
   }
-  const auto check_name = [&](store::Session& session, Instance& made) -> Result<void> {
-    if (!request.needs_free_name) return {};
-    return store::CheckNameIsFree(session, made.spec.name_space, made.spec.name);
-  };
   const auto create = [&](Context& within) {
-    return within.store.instances.Create(row, placement, check_name, request.repeatable);
+    return within.store.instances.Create(row, placement, {}, request.repeatable,
+                                         request.needs_free_name);
   };
   const auto has_ports = [](const InterfaceSpec& nic) {
     return nic.open_ports || nic.floating_from || !nic.published.empty();

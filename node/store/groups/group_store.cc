@@ -136,24 +136,19 @@ auto PlannedFrom(const std::vector<Instance>& members) {
 /// ORDER BY would lock all of them. Others lock members for moments, such as who makes the next
 /// one. Only the agent of the config drive is sure to report the end of a boot, so only its word
 /// holds a member back.
-Result<std::vector<Row>> LockReady(Session& session, const Group& group, const std::string& agent,
-                                   const std::string& name) {
+Result<std::vector<Row>> LockReady(Session& session, const Group& group, const std::string& agent) {
   constexpr int kTries = 50;
   constexpr std::chrono::milliseconds kMoment{10};
   const std::string ready =
-      "SELECT uuid, name, login_user, EXISTS (SELECT 1 FROM instances other"
-      " WHERE other.namespace = ? AND other.name = ? AND other.state <> 'deleted')"
-      " FROM instances WHERE group_uuid = ? AND state = 'created'"
+      "SELECT uuid, name, login_user FROM instances WHERE group_uuid = ? AND state = 'created'"
       " AND member_ready AND power_wanted AND power_state = 'on' AND NOT shutdown_requested"
       " AND made_from = ? AND agent_state LIKE ?"
       " AND (boot_state = 'complete' OR NOT login_from_agent) LIMIT 1";
   const std::string mark = MarkOf(group.wanted);
   for (int attempt = 1;; ++attempt) {
-    auto rows = TRY(session.Query(ready + " FOR UPDATE SKIP LOCKED", group.name_space, name,
-                                  group.uuid, mark, agent));
+    auto rows = TRY(session.Query(ready + " FOR UPDATE SKIP LOCKED", group.uuid, mark, agent));
     if (!rows.empty() || attempt == kTries) return rows;
-    if (TRY(session.Query(ready, group.name_space, name, group.uuid, mark, agent)).empty())
-      return rows;
+    if (TRY(session.Query(ready, group.uuid, mark, agent)).empty()) return rows;
     std::this_thread::sleep_for(kMoment);
   }
 }
@@ -420,11 +415,11 @@ Result<void> GroupStore::SetComplete(const Group& group) {
 Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
     const std::string agent_state(as.command_line.empty() ? "" : kAgentReady);
-    const auto rows = TRY(LockReady(session, group, agent_state + "%", as.name));
-    // The namespace stays unlocked, so that jobs do not wait for each other or for a dry run.
-    const bool may_have_namesake = rows.empty() || rows[0].Integer(3) != 0;
-    if (may_have_namesake) TRY(CheckNameIsFree(session, group.name_space, as.name));
-    if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
+    const auto rows = TRY(LockReady(session, group, agent_state + "%"));
+    if (rows.empty()) {
+      TRY(CheckNameIsFree(session, group.name_space, as.name));
+      return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
+    }
     const InstanceId taken(rows[0].Text(0));
     TRY(session.Execute(
         fmt::format("UPDATE instances i SET name = ?, group_uuid = '', member_ready = FALSE,"
@@ -432,6 +427,8 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
                     " lease = ?, created_by = ?, {}, version = version + 1 WHERE uuid = ?",
                     StopTimeAssignments()),
         as.name, as.delete_after_s, as.delete_after_s, as.leased, CurrentCreator(), taken));
+    // The namespace stays unlocked, so that jobs do not wait for each other or for a dry run.
+    TRY(ClaimName(session, group.name_space, as.name, taken));
     if (as.ssh_key) {
       TRY(session.Execute(
           "UPDATE instances SET spec = JSON_SET(spec, '$.ssh_key', ?) WHERE uuid = ?", *as.ssh_key,

@@ -10,6 +10,7 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/device_claims.h"
+#include "node/store/instances/instance_names.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/stop_times.h"
@@ -114,8 +115,11 @@ Result<void> InsertDisks(Session& session, Instance& made) {
 }  // namespace
 
 Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& placement,
-                                       const First& first, const Repeatable& repeatable) {
-  return CreateOnAny(wanted, placement, {.first = first, .repeatable = repeatable});
+                                       const First& first, const Repeatable& repeatable,
+                                       bool needs_free_name) {
+  return CreateOnAny(
+      wanted, placement,
+      {.first = first, .repeatable = repeatable, .needs_free_name = needs_free_name});
 }
 
 Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placement& placement,
@@ -153,6 +157,9 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     refused = false;
     const NamespaceRules rules = TRY(LockNamespaceRules(session, made.spec.name_space));
     if (options.first) TRY(options.first(session, made));
+    // This is the better answer if the namespace or the node is also full.
+    if (options.needs_free_name)
+      TRY(CheckNameIsFree(session, made.spec.name_space, made.spec.name));
     SetStopTime(made, rules);
     if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
     TRY(CheckLimits(session, made.spec.name_space, rules.limits,
@@ -162,9 +169,6 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     Capacity needs = RoomOf(made, /*overhead_mb=*/0);
     needs.disk_gb += KeptDisksGb(made, options.predecessor);
     TRY(ClaimCapacity(session, made.node, needs, /*has_place=*/false));
-    // Without limits, the namespace's lock is shared, so another create may have taken the name.
-    if (options.first && made.member.group.empty() && !options.predecessor)
-      TRY(options.first(session, made));
     made.delete_at =
         options.keeps_deadline ? options.predecessor->delete_at : NewDeadline(made.spec, rules.now);
     refused = false;
@@ -173,6 +177,8 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     TRY(InsertInstance(session, made, options.repeatable));
     TRY(ClaimPorts(session, made));
     refused = false;
+    if (options.needs_free_name)
+      TRY(ClaimName(session, made.spec.name_space, made.spec.name, made.uuid));
     TRY(InsertDisks(session, made));
     std::ranges::move(TRY(MakeInterfaces(session, made)), std::back_inserter(made.interfaces));
     std::ranges::sort(made.interfaces, {}, &Interface::order);

@@ -92,7 +92,8 @@ class InstanceStore {
   /// `first` begins the transaction, and may give the instance interfaces that exist already.
   using First = std::function<Result<void>(Session&, Instance& made)>;
   Result<Instance> Create(const Instance& wanted, const Placement& placement,
-                          const First& first = {}, const Repeatable& repeatable = {});
+                          const First& first = {}, const Repeatable& repeatable = {},
+                          bool needs_free_name = false);
   /// The same, but `old` ends, and `wanted` gets those of its interfaces that fit.
   Result<Instance> Replace(const Instance& old, const Instance& wanted, const Placement& placement,
                            Handover handover);
@@ -186,6 +187,7 @@ class InstanceStore {
   struct CreateOptions {
     First first = {};
     Repeatable repeatable = {};
+    bool needs_free_name = false;
     const Instance* predecessor = nullptr;
     bool keeps_deadline = false;
   };
