@@ -9,6 +9,7 @@
 #include "compute/libvirt_link.h"
 #include "compute/platform.h"
 #include "compute/xml_document.h"
+#include "templates/xml_text.h"
 
 namespace sf::compute {
 namespace {
@@ -228,10 +229,26 @@ std::string LackForWindows(const Templates& templates) {
   return xml ? "" : xml.error().message;
 }
 
-Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates) {
+Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates,
+                            const std::string& since) {
   json list = json::array();
   for (const DiskCopy& disk : disks) list.push_back({{"target", disk.device}, {"path", disk.path}});
-  return templates.Render("backup.xml", {{"disks", list}});
+  XmlDocument xml(TRY(templates.Render("backup.xml", {{"disks", list}})));
+  // The template must not decide this: a copy of the wrong kind would silently lack data.
+  xml.Remove("/domainbackup/incremental");
+  xml.RemoveAttribute("/domainbackup/disks/disk", "backupmode");
+  xml.RemoveAttribute("/domainbackup/disks/disk", "incremental");
+  if (!since.empty())
+    xml.Append("/domainbackup", fmt::format("<incremental>{}</incremental>", EscapeXml(since)));
+  return xml.Text();
+}
+
+std::string CheckpointXml(const std::vector<DiskCopy>& disks, const std::string& name) {
+  std::string list;
+  for (const DiskCopy& disk : disks)
+    list += fmt::format("<disk name='{}' checkpoint='bitmap'/>", EscapeXml(disk.device));
+  return fmt::format("<domaincheckpoint><name>{}</name><disks>{}</disks></domaincheckpoint>",
+                     EscapeXml(name), list);
 }
 
 Result<std::string> InterfaceXml(const std::string& domain_xml, const std::string& mac) {

@@ -28,7 +28,11 @@ struct DiskCopy {
 };
 
 /// Describes a copy of all `disks` at the same moment for libvirt, with the template backup.xml.
-Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates);
+/// With `since`, the copies have only what was written after the checkpoint of that name.
+Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates,
+                            const std::string& since = "");
+/// Describes a checkpoint of `disks`. QEMU then notes their writes in bitmaps of the same name.
+std::string CheckpointXml(const std::vector<DiskCopy>& disks, const std::string& name);
 
 /// The lines that an operator's domain.xml lacks for PCI devices; empty if it lacks none.
 std::string LackForDevices(const Templates& templates);

@@ -117,8 +117,10 @@ class Hypervisor {
 
   /// Starts the copy that `xml`, made by CopyXml(), describes. The guest continues to write to the
   /// same disk files. libvirt copies in the background until the copy is complete or aborted, or
-  /// the domain is off. kConflict if the domain is off, or is being copied.
-  Result<void> BeginCopy(const InstanceId& id, const std::string& xml);
+  /// the domain is off. kConflict if the domain is off, or is being copied. A `checkpoint`, made by
+  /// CheckpointXml(), is of the same moment, and remains even if the copy fails.
+  Result<void> BeginCopy(const InstanceId& id, const std::string& xml,
+                         const std::string& checkpoint = "");
   /// Starts a copy of one disk that has only what the disk has besides the image below it, to which
   /// the copy refers, too. It is of the moment when FollowCopy() says that it is done.
   Result<void> BeginThinCopy(const InstanceId& id, const std::string& device,
@@ -127,6 +129,13 @@ class Hypervisor {
   Result<CopyProgress> FollowCopy(const InstanceId& id);
   /// Also succeeds if there is no copy.
   Result<void> AbortCopy(const InstanceId& id);
+
+  /// Returns how much a running domain has written or discarded since a checkpoint, by device. It
+  /// fails or omits a disk if its bitmap is missing or incomplete, as after a crash.
+  Result<std::map<std::string, std::uint64_t>> ChangedBytes(const InstanceId& id,
+                                                            const std::string& checkpoint);
+  /// Removes all checkpoints of a running domain, with their bitmaps.
+  Result<void> RemoveCheckpoints(const InstanceId& id);
 
   /// For display: "libvirt 9.0.0, QEMU 7.2.22".
   Result<std::string> Version();

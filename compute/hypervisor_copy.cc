@@ -4,6 +4,7 @@
 #include "compute/hypervisor.h"
 #include "compute/libvirt_link.h"
 #include "compute/xml_document.h"
+#include "node/base/number.h"
 #include "templates/xml_text.h"
 
 namespace sf::compute {
@@ -45,6 +46,8 @@ class JobStatistics {
   virTypedParameterPtr values_ = nullptr;
   int count_ = 0;
 };
+
+using CheckpointHandle = std::unique_ptr<virDomainCheckpoint, decltype(&virDomainCheckpointFree)>;
 
 /// A disk that is being mirrored.
 struct Mirror {
@@ -99,11 +102,13 @@ Answer CallForCopy(Hypervisor& hypervisor, LibvirtLink& link, const InstanceId& 
 
 }  // namespace
 
-Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml) {
-  return CallForCopy(*this, *link_, id, [id, xml](virDomainPtr domain) -> Result<void> {
+Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml,
+                                   const std::string& checkpoint) {
+  return CallForCopy(*this, *link_, id, [id, xml, checkpoint](virDomainPtr domain) -> Result<void> {
     // Discard the result of an earlier copy.
     TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
-    if (virDomainBackupBegin(domain, xml.c_str(), /*checkpointXML=*/nullptr, /*flags=*/0) < 0) {
+    if (virDomainBackupBegin(domain, xml.c_str(), checkpoint.empty() ? nullptr : checkpoint.c_str(),
+                             /*flags=*/0) < 0) {
       return LibvirtFailure("cannot start copying the disks of instance {}", id);
     }
     return {};
@@ -162,6 +167,47 @@ Result<void> Hypervisor::AbortCopy(const InstanceId& id) {
     return {};
   }
   return aborted;
+}
+
+Result<std::map<std::string, std::uint64_t>> Hypervisor::ChangedBytes(
+    const InstanceId& id, const std::string& checkpoint) {
+  using Sizes = std::map<std::string, std::uint64_t>;
+  return CallForCopy(*this, *link_, id, [checkpoint](virDomainPtr domain) -> Result<Sizes> {
+    const CheckpointHandle found(virDomainCheckpointLookupByName(domain, checkpoint.c_str(), 0),
+                                 &virDomainCheckpointFree);
+    if (!found) return LibvirtFailure("checkpoint {}", checkpoint);
+    constexpr unsigned kFlags =
+        VIR_DOMAIN_CHECKPOINT_XML_SIZE | VIR_DOMAIN_CHECKPOINT_XML_NO_DOMAIN;
+    const std::unique_ptr<char, decltype(&std::free)> text(
+        virDomainCheckpointGetXMLDesc(found.get(), kFlags), &std::free);
+    if (!text) return LibvirtFailure("checkpoint {}", checkpoint);
+    const XmlDocument xml(text.get());
+    Sizes sizes;
+    for (const std::string& device : xml.Values("/domaincheckpoint/disks/disk/@name")) {
+      const auto size = ToNumber<std::uint64_t>(
+          xml.Value(fmt::format("/domaincheckpoint/disks/disk[@name='{}']/@size", device)));
+      if (size) sizes[device] = *size;
+    }
+    return sizes;
+  });
+}
+
+Result<void> Hypervisor::RemoveCheckpoints(const InstanceId& id) {
+  return CallForCopy(*this, *link_, id, [id](virDomainPtr domain) -> Result<void> {
+    virDomainCheckpointPtr* list = nullptr;
+    const int count = virDomainListAllCheckpoints(domain, &list, /*flags=*/0);
+    if (count < 0) return LibvirtFailure("cannot list the checkpoints of instance {}", id);
+    const std::unique_ptr<virDomainCheckpointPtr, decltype(&std::free)> owner(list, &std::free);
+    Result<void> all;
+    for (virDomainCheckpointPtr listed : std::span(list, static_cast<std::size_t>(count))) {
+      const CheckpointHandle checkpoint(listed, &virDomainCheckpointFree);
+      // The first call fails if the bitmaps are gone already.
+      if (virDomainCheckpointDelete(listed, /*flags=*/0) < 0 &&
+          virDomainCheckpointDelete(listed, VIR_DOMAIN_CHECKPOINT_DELETE_METADATA_ONLY) < 0)
+        all = LibvirtFailure("cannot remove a checkpoint of instance {}", id);
+    }
+    return all;
+  });
 }
 
 }  // namespace sf::compute

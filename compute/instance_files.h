@@ -26,6 +26,8 @@ class InstanceFiles {
   std::filesystem::path nvram() const { return folder_ / "nvram.fd"; }
   /// It is here only while the instance has no domain: see tpm.h.
   std::filesystem::path tpm_state() const { return folder_ / "tpm.state"; }
+  /// See node/reconcile/instances/checkpoint_record.h.
+  std::filesystem::path checkpoint() const { return folder_ / "checkpoint.json"; }
   /// The unfinished copy of the disk with this device name.
   std::filesystem::path Copy(const std::string& device) const {
     return folder_ / fmt::format("copy-{}.qcow2", device);

@@ -234,6 +234,13 @@ Result<bool> HasData(const std::filesystem::path& overlay) {
   return TRY(file.ReadAt(Get64(head, 40), bytes)).find_first_not_of('\0') != std::string::npos;
 }
 
+Result<bool> HasBitmaps(const std::filesystem::path& overlay) {
+  constexpr std::size_t kAutoclearFeatures = 88;
+  constexpr std::uint64_t kBitmaps = 1;
+  const std::string head = TRY(TRY(File::OpenForReading(overlay)).ReadAt(0, kHeaderV3Bytes));
+  return head.size() == kHeaderV3Bytes && (Get64(head, kAutoclearFeatures) & kBitmaps) != 0;
+}
+
 Result<void> WriteOverlay(const std::filesystem::path& path, std::uint64_t virtual_bytes,
                           const std::optional<std::filesystem::path>& backing) {
   // The file: header | refcount table | one refcount block | L1 table. QEMU allocates the rest. One

@@ -45,6 +45,9 @@ Result<std::optional<std::filesystem::path>> ReadBackingFile(const std::filesyst
 /// Whether a guest has written to an overlay made by WriteOverlay().
 Result<bool> HasData(const std::filesystem::path& overlay);
 
+/// Whether QEMU has stored dirty bitmaps in an overlay made by WriteOverlay().
+Result<bool> HasBitmaps(const std::filesystem::path& overlay);
+
 /// Writes an empty version 3 image of `virtual_bytes`, rounded up to whole sectors. Where nothing
 /// was written yet, it reads as `backing` (a qcow2 image with an absolute path), and as zeros
 /// beyond its end. qemu-img would take a hundred times as long. Replaces an existing file.

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/file.h"
+#include "node/base/json_text.h"
 #include "node/process/child_process.h"
 
 namespace sf::images {
@@ -129,6 +130,28 @@ Result<void> QemuImgName(const std::filesystem::path& path, const std::string& b
   const std::string name = TRY(PlainName(path));
   TRY(RunChild({"qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "qcow2", "-b", base, name},
                {kInfoDeadline}));
+  return {};
+}
+
+Result<void> QemuImgGrow(const std::filesystem::path& path, std::uint64_t virtual_bytes) {
+  const std::string name = TRY(PlainName(path));
+  TRY(RunChild({"qemu-img", "resize", "-q", "-f", "qcow2", name, std::to_string(virtual_bytes)},
+               {kInfoDeadline}));
+  return {};
+}
+
+Result<void> QemuImgRemoveBitmaps(const std::filesystem::path& path) {
+  const std::string name = TRY(PlainName(path));
+  const auto info = nlohmann::json::parse(
+      TRY(RunChild({"qemu-img", "info", "--output=json", "-f", "qcow2", name}, {kInfoDeadline})),
+      nullptr, /*allow_exceptions=*/false);
+  const auto bitmaps = "/format-specific/data/bitmaps"_json_pointer;
+  if (!info.contains(bitmaps)) return {};
+  for (const nlohmann::json& bitmap : info[bitmaps]) {
+    TRY(RunChild(
+        {"qemu-img", "bitmap", "--remove", "-f", "qcow2", "--", name, TextAt(bitmap, "name")},
+        {kInfoDeadline}));
+  }
   return {};
 }
 

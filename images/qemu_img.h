@@ -45,6 +45,12 @@ Result<void> QemuImgConvertThin(const std::filesystem::path& source,
 /// nor the one before.
 Result<void> QemuImgName(const std::filesystem::path& path, const std::string& base);
 
+/// Enlarges the disk in our own overlay at `path`.
+Result<void> QemuImgGrow(const std::filesystem::path& path, std::uint64_t virtual_bytes);
+
+/// Removes all dirty bitmaps from our own overlay at `path`. It fails while QEMU uses the file.
+Result<void> QemuImgRemoveBitmaps(const std::filesystem::path& path);
+
 /// Writes one disk from `layers`. Each of them adds to the next one. Ignores the base files that
 /// their headers name.
 Result<void> QemuImgFlatten(const std::vector<std::filesystem::path>& layers,

@@ -1,8 +1,9 @@
 <!-- SPDX-License-Identifier: Apache-2.0 -->
 <!--
   A copy of disks of a running virtual machine, as libvirt is asked for it
-  (https://libvirt.org/formatbackup.html): as they are at one moment, each into a file of its own
-  that needs no other. To change it, put a copy of this file into the folder given as TEMPLATE_PATH.
+  (https://libvirt.org/formatbackup.html): as they are at one moment, each into a file of its own.
+  The node adds the element "incremental" for a difference. To change the rest, put a copy of this
+  file into the folder given as TEMPLATE_PATH.
 -->
 <domainbackup mode='push'>
   <disks>

@@ -36,6 +36,7 @@ sf_library(sf_api
   routes/instances.cc
   routes/interfaces.cc
   routes/joins.cc
+  routes/lab_deadlines.cc
   routes/labels.cc
   routes/namespaces.cc
   routes/networks.cc

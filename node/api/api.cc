@@ -17,7 +17,7 @@ std::vector<Route> AllRoutes() {
         named_images::AddRoutes, artifacts::AddRoutes,        blobs::AddRoutes,
         dry_run::AddRoutes,      apply_lock::AddRoutes,       events::AddRoutes,
         devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes,
-        restore::AddRoutes}) {
+        restore::AddRoutes,      lab_deadlines::AddRoutes}) {
     add(table);
   }
   return table.routes;

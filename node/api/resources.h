@@ -86,6 +86,9 @@ void AddRoutes(RouteTable& table);
 namespace apply_lock {
 void AddRoutes(RouteTable& table);
 }
+namespace lab_deadlines {
+void AddRoutes(RouteTable& table);
+}
 namespace client_program {
 void AddRoutes(RouteTable& table);
 }

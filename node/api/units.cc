@@ -19,8 +19,8 @@ std::optional<std::int64_t> InUnitOf(std::string_view parent, std::string_view f
   if (field == "disk" || field == "spare_disk" || field == "disk_size" ||
       (parent == "disk" && field == "size"))
     return ToSize(text, kGigabyte);
-  if (field == "delete_after" && text == "never") return 0;
-  if (field == "delete_after" || field == "expires_in" || field == "stop_after")
+  if ((field == "delete_after" || field == "every") && text == "never") return 0;
+  if (field == "delete_after" || field == "expires_in" || field == "stop_after" || field == "every")
     return ToSeconds(text);
   return std::nullopt;
 }
@@ -33,7 +33,7 @@ void ResolveUnitsIn(nlohmann::json& part, std::string_view name) {
   if (!part.is_object()) return;
   for (const auto& [field, value] : part.items()) {
     if (field == "steps" || field == "request" || field == "instance" || field == "limits" ||
-        field == "disk")
+        field == "disk" || field == "snapshots")
       ResolveUnitsIn(value, field);
     if (!value.is_string()) continue;
     const auto& text = value.get_ref<const std::string&>();

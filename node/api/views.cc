@@ -132,6 +132,14 @@ InstanceView View(const Instance& instance) {
   view.created_at = IfSet(creation.at);
   view.created_by = IfSet(creation.by);
   view.stop_at = IfSet(StopTimeOf(instance));
+  if (const auto& schedule = instance.snapshots; schedule && !IsEnding(instance.state)) {
+    view.snapshots = {.name = schedule->name,
+                      .every_s = schedule->every_s,
+                      .keep = schedule->keep,
+                      .last_at = IfSet(schedule->last_at),
+                      .next_at = schedule->NextAt(),
+                      .error = IfSet(schedule->error)};
+  }
   return view;
 }
 
@@ -204,6 +212,7 @@ VersionView View(const ArtifactVersion& version) {
               blob.inspection == Inspection::kDisk ? std::nullopt : IfSet(blob.inspection_error),
           .reference_count = version.references + std::ssize(version.instances),
           .depends_on = IfSet(blob.depends_on.value),
+          .is_difference = blob.is_difference,
           .instances = version.instances,
           .missing = blob.is_missing};
 }
@@ -241,6 +250,7 @@ BlobView View(const StoredBlob& stored) {
                 .fetched_at = blob.fetched_at,
                 .last_used = blob.last_used,
                 .depends_on = IfSet(blob.depends_on.value),
+                .is_difference = blob.is_difference,
                 .reference_count = stored.references + std::ssize(stored.instances),
                 .sha256 = blob.sha256,
                 .sha512 = blob.sha512,

@@ -27,14 +27,17 @@ sf_library(sf_cli
   files/tree_writer.cc
   files/unpack.cc
   files/upload.cc
+  lab/applied_files.cc
   lab/document.cc
   lab/json_reader.cc
+  lab/lab_deadline.cc
   lab/lab_export.cc
   lab/lab_file.cc
   lab/lab_lock.cc
   lab/lab_objects.cc
   lab/lab_plan.cc
   lab/lab_report.cc
+  lab/lab_restores.cc
   lab/lab_run.cc
   lab/lab_trial.cc
   lab/yaml_reader.cc
@@ -114,6 +117,8 @@ sf_library(sf_cli
   run/waiter.cc
   ssh/shared_connection.cc
   verbs/restore.cc
+  verbs/snapshot.cc
+  verbs/snapshot_schedule.cc
   verbs/snapshot_series.cc
   verbs/snapshot_waits.cc
   ${scripts})

@@ -48,7 +48,7 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
 
 constexpr std::string_view kCommonFlags =
     " cpus memory disk network sshkey userdata password device windows delete-after tag in out env "
-    "snapshot from keep ready ";
+    "snapshot from keep every ready ";
 
 using Options = std::vector<std::pair<const Parameter*, CLI::Option*>>;
 

@@ -4,6 +4,7 @@ sf_library(sf_control
   access/apply_lock.cc
   access/cleaning.cc
   access/keys.cc
+  access/lab_deadlines.cc
   access/namespaces.cc
   context.cc
   differences.cc
@@ -28,6 +29,7 @@ sf_library(sf_control
   instances/named_snapshots.cc
   instances/key_removal.cc
   instances/password.cc
+  instances/scheduled_snapshots.cc
   instances/scheduler.cc
   instances/refused_start.cc
   instances/successor.cc

@@ -75,6 +75,11 @@ json Shown(const std::vector<InterfaceSpec>& interfaces) {
   return list;
 }
 
+json Shown(const std::optional<SnapshotSchedule>& schedule) {
+  if (!schedule) return nullptr;
+  return ToApi(SnapshotScheduleRequest{schedule->every_s, schedule->keep, schedule->name});
+}
+
 /// Holds the parts of an instance's interfaces that others reach from outside.
 struct Exposure {
   /// These are the positions of the interfaces with a floating address.
@@ -148,6 +153,7 @@ std::vector<Difference> Compare(const Instance& is, const Instance& wanted, Imag
   CompareInterfaces(is.spec.interfaces, interfaces, differences);
   NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
   NoteDifference(differences, {"lease", is.leased, wanted.leased, true});
+  NoteDifference(differences, {"snapshots", Shown(is.snapshots), Shown(wanted.snapshots), true});
 
   const auto name_of = [](const std::optional<NodeId>& node) {
     return node ? json(node->value) : json();

@@ -72,6 +72,7 @@ class Daemon {
   Result<void> Maintain();            // It runs on a worker.
   Result<void> TendFiles();           // It runs on a worker.
   Result<void> BackUpDaily();         // It runs on a worker.
+  Result<void> RequestDueSnapshot();  // It runs on a worker.
   Result<void> BringBooksUpToDate();  // It runs on a worker.
 
   bool IsRotationUnfinished() const;

@@ -13,6 +13,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/own_backups.h"
 #include "node/cluster/storage_id.h"
+#include "node/control/instances/scheduled_snapshots.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
@@ -249,6 +250,15 @@ Result<void> Daemon::BackUpDaily() {
   if (!IsBackupDue(core_.config, core_.cluster_id)) return {};
   const auto rows = TRY(core_.rows.Fresh());  // The database must be that of this cluster.
   return KeepDailyBackups(core_.config, core_.cluster_id, /*prunes=*/core_.expiry.Allows(*rows));
+}
+
+Result<void> Daemon::RequestDueSnapshot() {
+  const auto rows = TRY(core_.rows.Fresh());
+  if (core_.expiry.Allows(*rows))
+    return control::RequestDueSnapshot(front_.control, rows, Series::kCounted);
+  // Without a recorded pause, the guard decides within minutes whether there is one.
+  if (rows->cluster.expiry_pause.empty()) return {};
+  return control::RequestDueSnapshot(front_.control, rows, Series::kExtra);
 }
 
 // Makes the database and the disk agree on the files of this node.

@@ -6,6 +6,7 @@
 
 #include "node/base/pause.h"
 #include "node/base/test_point.h"
+#include "node/control/instances/scheduled_snapshots.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/reach_notices.h"
 #include "node/health/conditions.h"
@@ -107,6 +108,13 @@ void Daemon::AddDatabaseJobs() {
                 if (TRY(files_.fetcher.RecoverFetches())) WakeNode(core_.self);
                 return {};
               });
+  jobs_.Every(1s,
+              {.name = "scheduled snapshots",
+               .when =
+                   [this] {
+                     return registered_ && control::HasDueSnapshot(*core_.rows.Last(), core_.self);
+                   }},
+              [this] { return RequestDueSnapshot(); });
   api::KeyUses& key_uses = front_.api.context.auth.uses();
   jobs_.Every(10s, {.name = "use of keys", .when = [&key_uses] { return key_uses.HasUnsaved(); }},
               [this, &key_uses] { return key_uses.Save(core_.store->grants); });

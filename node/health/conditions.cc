@@ -51,6 +51,7 @@ constexpr const Condition* kConditions[] = {
     &kDiskReserve,
     &kSystemDiskFull,
     &kFilesSetAside,
+    &kSnapshotsLate,
     &kBackupMissing,
     &kBackupLate,
     &kBackupDamaged,

@@ -170,6 +170,16 @@ inline constexpr Condition kGroupIncomplete{
     .has_metric = false,
     .tenant_can_cause = true};
 
+inline constexpr Condition kSnapshotsLate{
+    .name = "SnapshotsLate",
+    .remedy =
+        "The nodes keep retrying. If quota or disk space has run out, free or add some. `sf "
+        "instance show` has the last error.",
+    .user_remedy =
+        "The node keeps retrying. If your quota has run out, delete snapshots or keep fewer. To "
+        "retry now, set the schedule again.",
+    .is_cluster_wide = true};
+
 inline constexpr Condition kFilesDamaged{
     .name = "FilesDamaged",
     .remedy =

@@ -13,6 +13,7 @@
 
 #include "node/health/conditions.h"
 #include "node/health/judge_clocks.h"
+#include "node/health/judge_rows.h"
 #include "node/health/thresholds.h"
 #include "node/store/sql/database.h"
 #include "node/types/codec.h"
@@ -221,6 +222,16 @@ void JudgeIpv6(const store::Picture& rows, const NodeId& holder, const Namespace
   }
 }
 
+/// The operator gets one line for all of them, from JudgeRows().
+void JudgeOwnSnapshots(const store::Picture& rows, const NamespaceId& owner, Alerts& alerts) {
+  for (const Instance* const instance : rows.List(store::InstanceFilter{.name_space = owner})) {
+    const std::string why = WhySnapshotIsLate(*instance, rows.as_of);
+    if (!why.empty())
+      alerts.push_back(
+          MakeAlert(kSnapshotsLate, "its scheduled snapshot is late: " + why, instance->spec.name));
+  }
+}
+
 void JudgeFiles(const std::vector<Artifact>& artifacts, const NamespaceId& owner, Alerts& alerts) {
   for (const Artifact& artifact : artifacts) {
     for (const ArtifactVersion& version : artifact.versions) {
@@ -280,6 +291,7 @@ Alerts JudgeNamespace(const ClusterState& cluster, const NamespaceId& owner,
     alerts.push_back(MakeAlert(kNoNetworkServices, kNoNodeServes));
   AddNoticesOfHosts(cluster, owner, alerts);
   JudgeIpv6(cluster.rows, cluster.members.role.holder, owner, alerts);
+  JudgeOwnSnapshots(cluster.rows, owner, alerts);
   JudgeFiles(artifacts, owner, alerts);
   if (cluster.rows_are_stale) alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
   return alerts;

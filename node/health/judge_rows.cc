@@ -38,6 +38,21 @@ void JudgeBackups(const store::Picture& rows, Findings& findings) {
   }
 }
 
+void JudgeSnapshots(const store::Picture& rows, Findings& findings) {
+  constexpr std::size_t kMaxNamed = 3;
+  std::vector<std::string> late;
+  for (const auto& [id, instance] : rows.instances) {
+    const std::string why = WhySnapshotIsLate(*instance, rows.as_of);
+    if (!why.empty())
+      late.push_back(fmt::format("{}/{}: {}", instance->spec.name_space, instance->spec.name, why));
+  }
+  if (late.empty()) return;
+  const std::string cause =
+      fmt::format("instances whose scheduled snapshot is late: {}", late.size());
+  late.resize(std::min(late.size(), kMaxNamed));
+  findings.push_back({&kSnapshotsLate, cause, fmt::to_string(fmt::join(late, "; "))});
+}
+
 void JudgeIpv4OnlySite(const store::Picture& rows, Findings& findings) {
   constexpr std::size_t kMaxNames = 5;
   if (!PublicIpv6AddressesOf(rows.nodes).empty()) return;
@@ -89,10 +104,20 @@ void JudgeExpiry(const store::Picture& rows, Findings& findings) {
 Findings JudgeRows(const store::Picture& rows) {
   Findings findings;
   JudgeBackups(rows, findings);
+  JudgeSnapshots(rows, findings);
   JudgeExpiry(rows, findings);
   JudgeIpv4OnlySite(rows, findings);
   JudgeFloatingAddresses(rows, findings);
   return findings;
+}
+
+std::string WhySnapshotIsLate(const Instance& instance, double now) {
+  const std::optional<SnapshotSchedule>& schedule = instance.snapshots;
+  if (!schedule || IsEnding(instance.state) || !schedule->IsLate(now)) return "";
+  if (instance.state == InstanceState::kError)
+    return "the instance has failed: " + instance.error_message;
+  if (!schedule->error.empty()) return schedule->error;
+  return fmt::format("node {} is down, or has not finished it yet", instance.node);
 }
 
 bool LacksFirstBackup(const store::ClusterRows& cluster) {

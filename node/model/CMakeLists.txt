@@ -7,6 +7,8 @@ sf_library(sf_model
   interface.cc
   network_advice.cc
   node_record.cc
+  snapshot.cc
+  snapshot_schedule.cc
   lan.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)
 

@@ -25,7 +25,9 @@ struct Blob {
   bool stored = false;
   double fetched_at = 0;
   double last_used = 0;
-  BlobId depends_on = {};  ///< of a thin snapshot: the blob that it adds to
+  BlobId depends_on = {};  ///< of a thin snapshot or a difference: the blob that it adds to
+  /// It has the changes of a disk since an earlier snapshot, which may hold data that were deleted.
+  bool is_difference = false;
   Inspection inspection = Inspection::kPending;
   std::string inspection_error = {};  ///< for kNoDisk and kFailed
   bool is_missing = false;            ///< No node has its stored file, or one that it depends on.

@@ -15,6 +15,7 @@ using nlohmann::json;
 void ListFields(DiskSource& source, auto field) {
   field("blob", source.blob);
   field("url", source.url);
+  field("difference", source.difference);
 }
 
 void ListFields(RestoredFiles& files, auto field) {

@@ -14,6 +14,7 @@
 #include "node/base/result.h"
 #include "node/model/hardware.h"
 #include "node/model/interface.h"
+#include "node/model/snapshot_schedule.h"
 #include "node/types/instance.h"
 #include "node/types/login.h"
 
@@ -23,6 +24,8 @@ namespace sf {
 struct DiskSource {
   BlobId blob = {};
   std::string url = {};
+  BlobId difference =
+      {};  ///< If it is set, the disk begins as a copy of it, and `blob` is its base.
 };
 
 /// The files of a named snapshot that an instance starts with. Its disks still name their original
@@ -164,6 +167,7 @@ struct Instance {
   double stop_at = 0;          ///< see StopTimeOf()
   /// Whether it gives back its CPUs and memory while it is stopped: see IsReleased().
   bool releases_capacity = false;
+  std::optional<SnapshotSchedule> snapshots = {};
 
   bool was_built() const { return power_state != PowerState::kInitial; }
   /// Whether it was restored without a start, and nobody has switched it on since.

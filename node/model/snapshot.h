@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/base/id.h"
 #include "node/model/artifact.h"
@@ -36,6 +38,18 @@ struct Snapshot {
   bool is_disk() const { return device != kNvramDevice && device != kTpmDevice; }
 };
 
+/// The place of a named snapshot in the series of a schedule.
+enum class Series : std::uint8_t {
+  kNone,     ///< It stays until it is deleted by hand.
+  kCounted,  ///< It is one of those that the schedule keeps.
+  kExtra,    ///< A clock may have been wrong, so it takes no other one's place.
+};
+
+constexpr auto NamesOf(Series /*any*/) {
+  return std::to_array<Named<Series>>(
+      {{Series::kNone, ""}, {Series::kCounted, "counted"}, {Series::kExtra, "extra"}});
+}
+
 /// All disks of an instance at one moment. It is one artifact, whose versions are its parts. So it
 /// counts for the quota, is copied and is deleted like any other. The first disk is the newest
 /// version, which makes the artifact an image.
@@ -47,6 +61,10 @@ struct NamedSnapshot {
   double created_at = 0;
   Instance instance;                  ///< as it was at that moment
   std::map<std::string, Blob> parts;  ///< by device; empty until it is created
+  std::map<std::string, Blob> bases;  ///< likewise; empty unless it is a difference
+  std::int64_t position = 0;  ///< in its lineage, whatever the clock says; 0: from an older release
+  bool is_scheduled = false;
+  Series series = Series::kNone;
   std::int64_t copied_bytes = 0;
   std::int64_t total_bytes = 0;
   /// The last reported progress of a disk between two nodes.
@@ -63,7 +81,21 @@ struct NamedSnapshot {
   bool is_from_older_release() const {
     return !parts.empty() && !parts.begin()->second.flushed.has_value();
   }
+  /// Whether it is complete, and no file of it is missing.
+  bool IsUsable() const;
+  /// Whether the disks of `now` may differ from it.
+  bool HasRunSince(const Instance& now) const;
+  /// Returns the full copies that it is, or that it adds to, by device.
+  const std::map<std::string, Blob>& FullParts() const { return bases.empty() ? parts : bases; }
 };
+
+/// Returns those of `all` that a schedule no longer keeps. `all` has the snapshots of one lineage,
+/// the oldest first. One that is under way counts as complete.
+std::vector<NamedSnapshot> DisplacedFrom(const std::vector<NamedSnapshot>& all, std::int64_t keep);
+
+/// Returns the size of the files that only the `displaced` ones of `all` need. `kept` stays, too.
+std::int64_t BytesFreedBy(const std::vector<NamedSnapshot>& displaced,
+                          const std::vector<NamedSnapshot>& all, const std::vector<BlobId>& kept);
 
 /// The source URL of the artifact whose versions are the snapshots of this disk.
 inline std::string SnapshotUrl(const InstanceId& instance, const std::string& device) {

@@ -17,6 +17,7 @@ sf_library(sf_reconcile
   images/image_access.cc
   images/image_fetcher.cc
   images/snapshot_taker.cc
+  instances/checkpoint_record.cc
   instances/due_instances.cc
   instances/instance_builder.cc
   instances/instance_removal.cc
@@ -48,6 +49,7 @@ sf_library(sf_reconcile
   networks/services_heartbeat.cc
   images/blob_shelf_damage.cc
   images/damage_events.cc
+  images/difference_plan.cc
   images/replica_repair.cc
   agents/guest_flush.cc
   agents/running_command.cc)

@@ -10,6 +10,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/reconcile/instances/checkpoint_record.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/tombstones.h"
 
@@ -135,6 +136,8 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
   for (const fs::path& file : ListFolder(folder)) {
     if (compute::InstanceFiles::IsCopy(file)) TRY(RemoveAll(file));
   }
+  // If the disks return, libvirt has forgotten their checkpoint.
+  TRY(ForgetCheckpoint({storage_ / "instances", fate.instance_}));
   if (fate.has_expired_) {
     TRY(lost_found_.AddExpiredInstance(fate.instance_.value));
     (void)store_.events.Add(

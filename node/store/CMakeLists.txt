@@ -8,6 +8,7 @@ sf_library(sf_store
   access/apply_lock_store.cc
   access/budgets.cc
   access/grant_store.cc
+  access/lab_deadline_store.cc
   access/leftovers.cc
   access/namespace_keys.cc
   access/namespace_limits.cc
@@ -24,6 +25,7 @@ sf_library(sf_store
   event_store.cc
   expiry_pause.cc
   key_ranges.cc
+  lab_expiry.cc
   groups/group_store.cc
   images/artifact_access.cc
   images/artifact_publish.cc
@@ -32,6 +34,7 @@ sf_library(sf_store
   images/blob_store.cc
   images/image_source_store.cc
   images/named_snapshot_store.cc
+  images/snapshot_series.cc
   images/snapshot_store.cc
   images/upload_store.cc
   instances/agent_operation_store.cc
@@ -40,6 +43,7 @@ sf_library(sf_store
   instances/instance_names.cc
   instances/instance_states.cc
   instances/instance_store.cc
+  instances/snapshot_schedules.cc
   instances/ssh_keys.cc
   instances/stop_times.cc
   instances/undo_store.cc

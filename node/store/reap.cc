@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/base/periodic_job.h"
+#include "node/store/lab_expiry.h"
 #include "node/store/tombstones.h"
 
 namespace sf::store {
@@ -41,6 +42,7 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
     if (all && !done) all = Fail(done.error().code, "{}: {}", what, done.error().message);
   };
   note("reaping snapshots", store.snapshots.Reap(kDeletedAge));
+  note("expiring lab files", ExpireLabFiles(store));
   note("ending undos", store.undos.WithdrawExpired());
   note("deleting idle networks for jobs", store.networks.DeleteIdleJobsNetworks(kDay));
   std::vector<BatchedStep> steps = {

@@ -135,6 +135,18 @@ void ListFields(Creation& creation, auto field) {
   field("by", creation.by, "created_by");
 }
 
+void ListFields(SnapshotSchedule& schedule, auto field) {
+  field("name", schedule.name);
+  field("every", schedule.every_s);
+  field("keep", schedule.keep);
+  field("is_requested", schedule.is_requested);
+  field("due_at", schedule.due_at);
+  field("last_at", schedule.last_at);
+  field("retry_at", schedule.retry_at);
+  field("failures", schedule.failures);
+  field("error", schedule.error);
+}
+
 void ListFields(Instance& instance, auto field) {
   field("uuid", instance.uuid);
   field("spec", instance.spec);  // It comes first, because it overwrites the next two.
@@ -171,6 +183,7 @@ void ListFields(Instance& instance, auto field) {
   field("creation", instance.creation);
   field("stop_at", instance.stop_at);
   field("releases_capacity", instance.releases_capacity);
+  field("snapshots", instance.snapshots, "snapshot_schedule");
   field("version", instance.version);
 }
 
@@ -305,6 +318,7 @@ void ListFields(Blob& blob, auto field) {
   field("last_used", blob.last_used);
   field("depends_on", blob.depends_on,
         "(SELECT t.base_uuid FROM blob_bases t WHERE t.blob_uuid = b.uuid AND t.depth = 1)");
+  field("is_difference", blob.is_difference);
   // A fetch converts its image. These two formats are checked in full when they are stored.
   field("inspection", blob.inspection,
         "IF(b.virtual_size > 0 AND (NOT b.stored OR b.source_format IN ('qcow2', 'raw')),"

@@ -46,6 +46,9 @@ Result<void> PostponeDeadlines(Store& store) {
                                " AND delete_at < UNIX_TIMESTAMP(NOW(6)) + ?",
                                kGraceS));
   for (const Row& row : due) TRY(store.instances.DeleteAfter(InstanceId(row.Text(0)), kGraceS));
+  TRY(store.database.Execute(
+      "UPDATE lab_deadlines SET delete_at = GREATEST(delete_at, UNIX_TIMESTAMP(NOW(6)) + ?)",
+      kGraceS));
   return {};
 }
 

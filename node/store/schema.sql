@@ -151,7 +151,7 @@ CREATE TABLE blob_metadata (
   CONSTRAINT blob_metadata_ibfk_1 FOREIGN KEY (blob_uuid) REFERENCES blobs (uuid) ON DELETE CASCADE
 );
 
--- Steps: 001 007 008 037 040 044
+-- Steps: 001 007 008 037 040 044 059
 CREATE TABLE blobs (
   uuid CHAR(36) NOT NULL,
   sha256 CHAR(64) NOT NULL,
@@ -170,6 +170,7 @@ CREATE TABLE blobs (
   inspect_node VARCHAR(63) NOT NULL DEFAULT '',
   bad_download_at DOUBLE NOT NULL DEFAULT 0,
   flushed TINYINT DEFAULT NULL,
+  is_difference TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_digest (sha256),
   KEY by_sha512 (sha512),
@@ -301,7 +302,7 @@ CREATE TABLE instance_groups (
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058
+-- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058 059
 CREATE TABLE instances (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -352,6 +353,7 @@ CREATE TABLE instances (
   keeps_disks TINYINT NOT NULL DEFAULT 0,
   boot_error TEXT NOT NULL DEFAULT '',
   member_needs_agent TINYINT NOT NULL DEFAULT 0,
+  snapshot_schedule TEXT DEFAULT NULL,
   PRIMARY KEY (uuid),
   KEY by_node (node,state),
   KEY by_name (namespace,name),
@@ -400,6 +402,17 @@ CREATE TABLE join_tokens (
   PRIMARY KEY (digest)
 );
 
+-- Steps: 059
+CREATE TABLE lab_deadlines (
+  namespace VARCHAR(63) NOT NULL,
+  name_hash CHAR(64) NOT NULL,
+  name VARCHAR(255) NOT NULL,
+  delete_after BIGINT NOT NULL,
+  delete_at DOUBLE NOT NULL,
+  PRIMARY KEY (namespace,name_hash),
+  CONSTRAINT lab_deadlines_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
+);
+
 -- Steps: 020 041
 CREATE TABLE lesser_keys (
   namespace VARCHAR(63) NOT NULL,
@@ -421,7 +434,7 @@ CREATE TABLE lost_disks (
   PRIMARY KEY (node,namespace)
 );
 
--- Steps: 038 044
+-- Steps: 038 044 059
 CREATE TABLE named_snapshots (
   artifact_uuid CHAR(36) NOT NULL,
   lineage CHAR(36) NOT NULL,
@@ -430,6 +443,9 @@ CREATE TABLE named_snapshots (
   parts TEXT NOT NULL,
   transfer_bytes BIGINT NOT NULL DEFAULT 0,
   transfer_total_bytes BIGINT NOT NULL DEFAULT 0,
+  position BIGINT NOT NULL DEFAULT 0,
+  scheduled_for CHAR(36) NOT NULL DEFAULT '',
+  series VARCHAR(16) NOT NULL DEFAULT '',
   PRIMARY KEY (artifact_uuid),
   KEY by_lineage (lineage)
 );

@@ -60,6 +60,9 @@ Result<void> ReadColumn(const Row& row, std::size_t at, T& member) {
     member = row.Real(at);
   } else if constexpr (std::is_same_v<T, nlohmann::json>) {
     member = text.empty() ? T() : T::parse(text, nullptr, /*allow_exceptions=*/false);
+  } else if constexpr (HasFields<T>) {
+    TRY(DecodeInto(nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false), member,
+                   "a column"));
   } else if constexpr (std::is_same_v<T, InstanceSpec>) {
     member = TRY(ParseInstanceSpecJson(text));
   } else if constexpr (std::is_same_v<T, std::vector<PublishedPort>>) {

@@ -3,6 +3,7 @@
 
 #include "node/store/access/apply_lock_store.h"
 #include "node/store/access/grant_store.h"
+#include "node/store/access/lab_deadline_store.h"
 #include "node/store/access/namespace_store.h"
 #include "node/store/event_store.h"
 #include "node/store/groups/group_store.h"
@@ -15,6 +16,7 @@
 #include "node/store/images/upload_store.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/snapshot_schedules.h"
 #include "node/store/instances/undo_store.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
@@ -56,6 +58,7 @@ struct Store {
   BlobCopyStore blob_copies{database};
   SnapshotStore snapshots{database, events};
   NamedSnapshotStore named_snapshots{database, events};
+  SnapshotScheduleStore snapshot_schedules{database, events};
   UndoStore undos{database, events};
   AgentOperationStore agent_operations{database, events};
   UploadStore uploads{database};
@@ -63,6 +66,7 @@ struct Store {
   ImageSourceStore image_sources{database};
   JoinTokenStore join_tokens{database};
   ApplyLockStore apply_locks{database};
+  LabDeadlineStore lab_deadlines{database, events};
 };
 
 }  // namespace sf::store

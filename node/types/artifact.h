@@ -37,6 +37,9 @@ void ListApiFields(ByteProgress& view, auto field) {
   field("total_bytes", view.total_bytes, {.about = "0 if unknown"});
 }
 
+inline constexpr std::string_view kAboutDifference =
+    "Whether it is a disk of a named snapshot that has only the changes since depends_on";
+
 struct VersionView {
   static constexpr std::string_view kSchema = "ArtifactVersion";
   static constexpr std::string_view kExample =
@@ -54,6 +57,7 @@ struct VersionView {
   std::optional<std::string> inspection_error = {};
   std::int64_t reference_count = 0;
   std::optional<std::string> depends_on = {};
+  bool is_difference = false;
   std::vector<std::string> instances = {};
   bool missing = false;
 };
@@ -71,7 +75,8 @@ void ListApiFields(VersionView& view, auto field) {
   field("inspection_error", view.inspection_error, {.about = "The reason for no_disk or failed"});
   field("reference_count", view.reference_count,
         {.about = "The number of artifact versions, labels and instances that use it"});
-  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot is based on"});
+  field("depends_on", view.depends_on, {.about = "The base of a thin snapshot or a difference"});
+  field("is_difference", view.is_difference, {.about = kAboutDifference});
   field("instances", view.instances, {.about = "The instances that use it"});
   field("missing", view.missing,
         {.about = "Its file, or one that it depends on, is not on any node"});
@@ -151,6 +156,7 @@ struct BlobView {
   double fetched_at = 0;
   double last_used = 0;
   std::optional<std::string> depends_on = {};
+  bool is_difference = false;
   nlohmann::json transcodes = nlohmann::json::object();
   std::vector<std::string> locations = {};
   std::int64_t reference_count = 0;
@@ -170,7 +176,8 @@ void ListApiFields(BlobView& view, auto field) {
   field("modified", view.modified, {});
   field("fetched_at", view.fetched_at, {});
   field("last_used", view.last_used, {});
-  field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot is based on"});
+  field("depends_on", view.depends_on, {.about = "The base of a thin snapshot or a difference"});
+  field("is_difference", view.is_difference, {.about = kAboutDifference});
   field("transcodes", view.transcodes, {}, DescribedAs<JsonObject>());
   field("locations", view.locations, {.about = "The nodes that store it"});
   field("reference_count", view.reference_count,

@@ -14,6 +14,7 @@
 #include "node/types/field.h"
 #include "node/types/interface.h"
 #include "node/types/metadata.h"
+#include "node/types/snapshot_schedule.h"
 
 namespace sf {
 
@@ -255,6 +256,7 @@ struct InstanceCreate : MemberCreate {
   std::optional<std::string> placed_on;
   bool lease = false;
   std::vector<InstancePortCreate> ports;
+  std::optional<SnapshotScheduleRequest> snapshots;
 };
 
 void ListApiFields(InstanceCreate& request, auto field) {
@@ -266,6 +268,9 @@ void ListApiFields(InstanceCreate& request, auto field) {
   field("lease", request.lease, {.about = "Delete it if its lease is not renewed for 90 s"});
   field("ports", request.ports,
         {.about = "The ports to publish", .most_entries = kMaxInterfaces * kMaxPorts});
+  field("snapshots", request.snapshots,
+        {.about = "The schedule of its snapshots. A change without it ends the schedule of an "
+                  "earlier request, but not one that was set by itself"});
 }
 
 // Windows has drivers for these models.

@@ -95,7 +95,15 @@ struct InstanceView : InstanceSettings {
   std::optional<double> created_at;
   std::optional<std::string> created_by;
   std::optional<double> stop_at;
+  std::optional<SnapshotScheduleView> snapshots;
 };
+
+void ListDeletionFields(InstanceView& view, auto field) {
+  field("delete_after", view.delete_after_s, {.about = "As in its request"});
+  field("delete_at", view.delete_at,
+        {.about = "When it will be deleted, in seconds since the epoch; null: only on request"});
+  field("lease", view.lease, {.about = "Whether it is deleted if its lease is not renewed"});
+}
 
 void ListApiFields(InstanceView& view, auto field) {
   field("uuid", view.uuid, {});
@@ -125,10 +133,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field("status", view.status,
         {.about = "The state and the power state as one human-readable word"});
   field("error_message", view.error_message, {.about = "Why the state is error"});
-  field("delete_after", view.delete_after_s, {.about = "As in its request"});
-  field("delete_at", view.delete_at,
-        {.about = "When it will be deleted, in seconds since the epoch; null: only on request"});
-  field("lease", view.lease, {.about = "Whether it is deleted if its lease is not renewed"});
+  ListDeletionFields(view, field);
   field("console_port", view.console_port, {.about = "TCP port of the serial console"});
   field("vdi_port", view.vdi_port, {});
   field("vdi_tls_port", view.vdi_tls_port, {});
@@ -155,6 +160,8 @@ void ListApiFields(InstanceView& view, auto field) {
         {.about = "When it will be stopped, in seconds since the epoch; see stop_after of its "
                   "namespace",
          .omitted_if_unset = true});
+  field("snapshots", view.snapshots,
+        {.about = "The schedule of its snapshots, if it has one", .omitted_if_unset = true});
 }
 
 }  // namespace sf

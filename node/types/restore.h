@@ -63,13 +63,37 @@ inline constexpr char kNotFlushed[] =
 
 struct NamedSnapshotQuery : ListScope {
   std::optional<std::string> instance = {};
+  std::optional<std::string> having = {};
+  bool unnamed = false;
 };
 
 void ListApiFields(NamedSnapshotQuery& request, auto field) {
   ListApiFields(static_cast<ListScope&>(request), field);
   field("instance", request.instance,
         {.about = "Only snapshots of the instance with this name or UUID, even if it is deleted"});
+  field("having", request.having,
+        {.about = "If several instances have or had that name, prefer the one with a snapshot of "
+                  "this name"});
+  field("unnamed", request.unnamed,
+        {.about = "Include the complete snapshots of POST /instances/{ref}/snapshot, under the "
+                  "name sf://blob/UUID"});
 }
+
+struct SnapshotDeletionView {
+  static constexpr std::string_view kSchema = "SnapshotDeletion";
+  static constexpr std::string_view kExample = R"({"freed": 43057188})";
+
+  std::int64_t freed_bytes = 0;
+};
+
+void ListApiFields(SnapshotDeletionView& view, auto field) {
+  field("freed", view.freed_bytes,
+        {.about = "The bytes that no longer count against the quota. A file stays while another "
+                  "snapshot or an image needs it"});
+}
+
+/// A list shows a snapshot without a name as the image that it is.
+inline constexpr std::string_view kUnnamedPrefix = "sf://blob/";
 
 struct NamedSnapshotView {
   static constexpr std::string_view kSchema = "NamedSnapshot";
@@ -95,6 +119,12 @@ struct NamedSnapshotView {
   std::optional<std::string> current_instance_uuid;
   std::optional<bool> flushed;
   ByteProgress transfer;
+  std::int64_t base_size = 0;
+  bool is_scheduled = false;
+  bool is_in_series = false;
+
+  bool IsRestorable() const { return state == SnapshotState::kCreated && !error_message; }
+  bool IsUnnamed() const { return name.starts_with(kUnnamedPrefix); }
 };
 
 void ListApiFields(NamedSnapshotView& view, auto field) {
@@ -106,7 +136,13 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
   field("state", view.state, {});
   field("error_message", view.error_message, {});
   field("created_at", view.created_at, {.about = "In seconds since the epoch"});
-  field("size", view.size, {.about = "The bytes that count against the quota"});
+  field("size", view.size, {.about = "The bytes of its own files"});
+  field("base_size", view.base_size,
+        {.about = "If it is a difference: the bytes of its base, which count once against the "
+                  "quota; otherwise 0"});
+  field("scheduled", view.is_scheduled, {.about = "Whether a schedule has taken it"});
+  field("in_series", view.is_in_series,
+        {.about = "Whether later snapshots of the schedule will displace it"});
   field("disks", view.disks, {.about = "Empty until it is created"});
   field("has_nvram", view.has_nvram, {.about = "Whether it has the UEFI variables"});
   field("has_tpm", view.has_tpm, {});

@@ -8,7 +8,7 @@ import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, morph, plural, table, tick, time } from "./dom.js";
-import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
+import { firstStep, makeList, nameList, named } from "./list.js";
 import { session } from "./session.js";
 import { isShared, sharingAction } from "./sharing.js";
 import { labelBlob } from "./snapshots.js";
@@ -92,10 +92,8 @@ async function fetchImage({ changed }) {
 async function remove(images, { changed, say }) {
   if (images.length === 0) return say("Cannot delete: none of the selected images is stored in your namespace");
   const groups = images.filter((one) => !["short_name", "url"].includes(one.kind)).flatMap((one) => one.groups);
-  const snapshots = (await get("/named-snapshots").catch((error) => { say(error.message, true); }))
-    ?.filter((one) => images.some((image) => image.artifact_uuid === one.artifact_uuid));
-  const done = snapshots && await confirm("Delete", named(images, "image"),
-    [nameList(images), snapshotLoss(snapshots), "Existing instances keep their disks.",
+  const done = await confirm("Delete", named(images, "image"),
+    [nameList(images), "Existing instances keep their disks.",
       groups.length > 0 && ` These groups will be unable to create new members: ${groups.join(", ")}.`],
     forEach(images, (one) => call("DELETE", path("artifacts", one.artifact_uuid))));
   return done && changed(`Deleted ${named(images, "image")}`);

@@ -17,6 +17,7 @@ import { menuItems, powerButton, stopNotice, streamLink } from "./power.js";
 import { followRebuild } from "./rebuild.js";
 import { resizeSteps } from "./resize.js";
 import { session } from "./session.js";
+import { scheduleInWords, scheduleProblem } from "./snapshot_schedule.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
 import { tagsOf } from "./tags.js";
@@ -28,8 +29,8 @@ const NOTICES_PERIOD = 10000;
 // by default when the instance is built. A part without a title is shown `under` another tab.
 const TABS = {
   overview: { title: "Overview",
-    now: ({ instance, fetched, notices, ports }, tools) =>
-      [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports)],
+    now: ({ instance, fetched, notices, ports, labDeadline }, tools) =>
+      [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports, labDeadline)],
     once: ({ live }, instance) => [consoleOf(live, instance.uuid), session.mayChange && screenOf(instance.uuid, fullName(instance))] },
   files: { title: "Files", now: ({ instance }) => obstacleToFiles(instance), once: filesOf,
     when: ({ instance }) => !obstacleToFiles(instance) },
@@ -78,8 +79,8 @@ export function showInstance(place, tools, ref, part, name) {
       const status = await get(`/status?namespace=${encodeURIComponent(instance.namespace)}`).catch(() => null);
       notices = status?.notices ?? [];
     }
-    return { instance, fetched, notices, ports, networks: tab === TABS.network ? await getAll("/networks") : [],
-      password: session.passwords.get(instance.uuid) };
+    return { instance, fetched, notices, ports, labDeadline: tab === TABS.overview && await labDeadlineOf(instance),
+      networks: tab === TABS.network ? await getAll("/networks") : [], password: session.passwords.get(instance.uuid) };
   }
 
   function show(found) {
@@ -88,7 +89,7 @@ export function showInstance(place, tools, ref, part, name) {
     offer(streamLink("Console", "console", instance, { class: instance.status === "running" ? "button main" : "button" }),
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
     morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message),
-      stopNotice(instance, tools, { class: "notice" }),
+      scheduleProblem(instance), stopNotice(instance, tools, { class: "notice" }),
       instance.status === "deleted" &&
         h("p", { class: "notice" }, "This instance was deleted. If it has a snapshot, restore it from ",
           link("Snapshots", "snapshots"), "."));
@@ -98,7 +99,13 @@ export function showInstance(place, tools, ref, part, name) {
   }
 }
 
-function details(instance, ports) {
+/** The instance is also shown while the database is down. */
+async function labDeadlineOf({ namespace, metadata: { "sf-apply": file } }) {
+  const deadlines = file ? await get(`/lab-deadlines?namespace=${encodeURIComponent(namespace)}`).catch(() => []) : [];
+  return deadlines.find(({ name }) => name === file)?.delete_at;
+}
+
+function details(instance, ports, labDeadline) {
   const published = ports.map((one) => h("span", { class: "line" }, portLink(one.address, one), ` to ${one.to}`));
   return h("section", { class: "card", key: "details" }, h("h2", null, "Details"), facts([
     ["Image", imageOf(instance.disk_spec)],
@@ -109,6 +116,7 @@ function details(instance, ports) {
     ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
     ["Tags", tagsOf(instance).join(", ")], ["Created", time(instance.created_at)], ["Created by", instance.created_by],
+    ["Snapshots", scheduleInWords(instance)], ["Deleted with its lab file", time(labDeadline)],
     ["Will be deleted", time(instance.delete_at)], ["Undo until", time(instance.undo_until)],
     ["Namespace", session.managesOthers ? link(instance.namespace, "namespaces", instance.namespace) : null],
     ["Node", session.isAdmin && instance.node ? link(instance.node, "cluster", instance.node) : instance.node],

@@ -8,6 +8,7 @@ import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, loading, morph, table, time } from "./dom.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { askClone, askRestore } from "./restore.js";
+import { scheduleButton, scheduleFacts } from "./snapshot_schedule.js";
 import { confirmNewVersion } from "./upload.js";
 
 const PERIOD = 3000; // The list of all snapshots reads the database.
@@ -16,7 +17,10 @@ const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it,
 const stateOf = ({ state, flushed, error_message: why }, copied) =>
   [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why),
     flushed === false && h("span", { class: "line hint" }, "Not flushed: recent writes may be missing")];
-const sizeOf = ({ size }) => size > 0 && h("span", { class: "figure" }, bytes(size));
+const sizeOf = ({ size, base_size: base }) => size > 0 &&
+  [h("span", { class: "figure" }, bytes(size)), base > 0 && h("span", { class: "line hint" }, `adds to ${bytes(base)}`)];
+const nameOf = ({ name, scheduled, in_series: isInSeries }) =>
+  [name, scheduled && h("span", { class: "line hint" }, isInSeries ? "scheduled" : "kept until deleted")];
 const titleOf = ({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` });
 const imageAction = (blob, tools, props) => action("Make an image", () => labelBlob(blob, tools), props);
 
@@ -29,7 +33,7 @@ export function showSnapshots(place, tools) {
     empty: firstStep("No snapshots yet", `${PURPOSE} Take one on an instance's Snapshots tab.`),
     columns: [
       ["Instance", instanceOf, (one) => `${one.instance_name} ${one.current_instance_uuid ? "" : "deleted"}`],
-      ["Snapshot", (one) => one.name, (one) => one.name],
+      ["Snapshot", nameOf, (one) => one.name],
       ...namespaceColumn(),
       ["Size", sizeOf, (one) => one.size, { isMeasured: true, isMinor: true }],
       ["Taken", (one) => time(one.created_at), (one) => Math.round(one.created_at), { isMeasured: true }],
@@ -45,11 +49,11 @@ export function showSnapshots(place, tools) {
 /** A section that keeps up with the snapshots of one instance. */
 export function snapshotsOf(tools, instance) {
   const section = h("section", { class: "card" }, loading());
-  const look = () => Promise.all(["named-snapshots", "snapshot"].map((kind) => get(path("instances", instance.uuid, kind))));
-  tools.live.watch(look, ([withName, unnamed]) => morph(section, h("h2", null, "Snapshots"),
-    action("Take a snapshot", () => takeSnapshot(instance, withName, tools), { class: "quiet" }),
+  const look = () => Promise.all([[], ["named-snapshots"], ["snapshot"]].map((part) => get(path("instances", instance.uuid, ...part))));
+  tools.live.watch(look, ([now, withName, unnamed]) => morph(section, h("h2", null, "Snapshots"), scheduleFacts(now),
+    action("Take a snapshot", () => takeSnapshot(instance, withName, tools), { class: "quiet" }), " ", scheduleButton(now, tools),
     table("Snapshots", [
-      ["Name", (one) => one.name],
+      ["Name", nameOf],
       ["Taken", (one) => time(one.created_at)],
       ["Size", sizeOf],
       ["State", (one) => stateOf(one, one.copied_bytes)],
@@ -76,14 +80,14 @@ function menuItems(snapshot, tools) {
 }
 
 async function remove(snapshots, { changed }) {
-  const items = snapshots.map((one) => ({ uuid: one.artifact_uuid, name: titleOf(one), route: one.current_instance_uuid
-    ? path("instances", one.current_instance_uuid, "named-snapshots", one.name) : path("artifacts", one.artifact_uuid) }));
+  const items = snapshots.map((one) => ({ uuid: one.artifact_uuid, name: titleOf(one) }));
   const orphans = snapshots.filter((one) => !one.current_instance_uuid).map(titleOf);
   const loss = orphans.length === 0 ? "Instances keep their current disks."
     : `The instance of ${orphans.join(", ")} was deleted, so this may be the last copy of its data.`;
   const names = items.length === 1 ? `the snapshot ${items[0].name}` : named(items, "snapshot");
-  const done = await confirm("Delete", names, [nameList(items), loss], forEach(items, ({ route }) => call("DELETE", route)));
-  if (done) changed(`Deleted ${names}`);
+  const run = forEach(items, ({ uuid }) => call("DELETE", path("named-snapshots", uuid)));
+  if (!await confirm("Delete", names, [nameList(items), loss], run)) return;
+  changed(`Deleted ${names}, which freed ${bytes(run.results.reduce((sum, { made }) => sum + made.freed, 0))}`);
 }
 
 export async function takeSnapshot(instance, others, { changed }) {
@@ -96,11 +100,11 @@ const nameOfNow = () => new Date().toLocaleString("sv-SE").replace(" ", "-").rep
 
 /** Returns the results of forEach(), or false. */
 export async function askSnapshots(instances, value = nameOfNow()) {
-  const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value },
+  const name = field("Name", "name", { maxlength: 63, autocomplete: "off", autofocus: true, value, placeholder: nameOfNow() },
     "A snapshot counts against the namespace's quota until it is deleted");
-  const run = forEach(instances, ({ uuid }, { elements }) =>
-    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }),
-  { describe: ({ elements }) => elements.name.value.trim() });
+  const nameIn = ({ elements }) => elements.name.value.trim() || elements.name.placeholder;
+  const run = forEach(instances, ({ uuid }, form) => call("POST", path("instances", uuid, "named-snapshots"), { name: nameIn(form) }),
+    { describe: nameIn });
   return await ask(`Take a snapshot of ${named(instances, "instance")}`, [nameList(instances), name], "Take it", run) && run.results;
 }
 

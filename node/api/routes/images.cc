@@ -16,8 +16,15 @@ namespace {
 // and the fallbacks come only with `all`.
 Result<std::vector<ImageView>> List(Context& api, const Call& call, const ImageQuery& query) {
   const NamespaceId owner = TRY(control::ImageOwner(call.caller, query.name_space));
-  if (query.all) return control::ListImages(api.control, owner);
   std::vector<ImageView> images;
+  if (query.all) {
+    images = TRY(control::ListImages(api.control, owner));
+    // Among images, the only copy of somebody's data would look like an unused one.
+    std::erase_if(images, [&owner](const ImageView& one) {
+      return one.kind == ImageKind::kSnapshot && one.name_space == owner.value;
+    });
+    return images;
+  }
   for (const auto& [name, image] : api.control.short_names) {
     if (image.is_fallback) continue;
     ImageView& view = images.emplace_back();

@@ -13,11 +13,13 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/lifetime.h"
 #include "node/control/instances/refused_start.h"
+#include "node/control/instances/scheduled_snapshots.h"
 #include "node/control/instances/tags.h"
 #include "node/control/networks/interfaces.h"
 #include "node/store/schema.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/restore.h"
 
 namespace sf::api::instances {
 namespace {
@@ -87,6 +89,14 @@ Result<InstanceView> DeleteAfter(Context& api, const Call& call, const DeadlineR
   const Instance instance = TRY(Resolve(api, call));
   return View(TRY(IfExpected(api.control, call, AsEdited(instance), [&](control::Context& context) {
     return control::SetDeadline(context, instance.uuid, request.delete_after.value_or(0));
+  })));
+}
+
+Result<InstanceView> Schedule(Context& api, const Call& call,
+                              const SnapshotScheduleRequest& request) {
+  const Instance instance = TRY(Resolve(api, call));
+  return View(TRY(IfExpected(api.control, call, AsEdited(instance), [&](control::Context& context) {
+    return control::ScheduleSnapshots(context, instance, request);
   })));
 }
 
@@ -241,6 +251,8 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kAddInterface, AddInterface);
   table.Add(endpoints::kListInstanceEvents, Events);
   table.Add(endpoints::kSetDeleteAfter, DeleteAfter);
+  table.Add(endpoints::kScheduleSnapshots, Schedule);
+  AllowExpect(table, endpoints::kScheduleSnapshots);
   AllowExpect(table, endpoints::kAddInterface);
   AllowExpect(table, endpoints::kSetDeleteAfter);
   table.Add(endpoints::kChangeTags, ChangeTags);

@@ -21,9 +21,15 @@ Result<NamedSnapshotView> Take(Context& api, const Call& call, const NamedSnapsh
   return control::TakeNamedSnapshot(api.control, call.ToRequest(), instance, request);
 }
 
-Result<void> Delete(Context& api, const Call& call) {
+Result<SnapshotDeletionView> Delete(Context& api, const Call& call) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  return control::DeleteNamedSnapshot(api.control, instance, call.names.at(1));
+  return control::DeleteNamedSnapshot(
+      api.control, TRY(control::FindNamedSnapshot(api.control, instance, call.names.at(1))));
+}
+
+Result<SnapshotDeletionView> DeleteByUuid(Context& api, const Call& call) {
+  return control::DeleteNamedSnapshot(
+      api.control, TRY(control::FindOwnSnapshot(api.control, call.caller, call.names.at(0))));
 }
 
 Answer Restore(Context& api, const Call& call, const InstanceRestore& request) {
@@ -48,7 +54,7 @@ Result<std::vector<NamedSnapshotView>> Search(Context& api, const Call& call,
     }
   }
   auto found = control::SearchNamedSnapshots(api.control, call.caller,
-                                             TRY(ListedOwners(call, meant)), meant.instance);
+                                             TRY(ListedOwners(call, meant)), meant);
   if (!found && found.error().code == Code::kNotFound)
     found.error().message += HintAtNamesakes<store::InstanceFilter>(call, api.store.instances, ref);
   return found;
@@ -85,6 +91,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListNamedSnapshots, List);
   table.Add(endpoints::kTakeNamedSnapshot, Take, instances::Host);
   table.Add(endpoints::kDeleteNamedSnapshot, Delete);
+  table.Add(endpoints::kDeleteSnapshotByUuid, DeleteByUuid);
   table.AddDelegable(endpoints::kRestoreInstance, Restore);
   table.AddDelegable(endpoints::kUndoRebuild, Undo);
   table.Add(endpoints::kFindNamedSnapshots, Search);

@@ -243,6 +243,10 @@ Result<std::int64_t> Lifetime(std::string_view what, std::string_view text) {
   return Fail(Code::kInvalid, "{0} needs a unit: {1}s, {1}m, {1}h or {1}d", what, Trimmed(text));
 }
 
+Result<std::int64_t> LifetimeOrNever(std::string_view what, std::string_view text) {
+  return text == "never" ? 0 : Lifetime(what, text);
+}
+
 Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   constexpr std::pair<const char*, const char*> kExclusive[] = {
       {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},

@@ -231,5 +231,7 @@ Result<std::int64_t> Size(std::string_view what, const std::string& text, std::u
 Result<std::int64_t> Seconds(std::string_view what, std::string_view text);
 /// The same for the time after which something ends. It needs a unit: nobody means 7 seconds by 7.
 Result<std::int64_t> Lifetime(std::string_view what, std::string_view text);
+/// The same, but "never" is 0.
+Result<std::int64_t> LifetimeOrNever(std::string_view what, std::string_view text);
 
 }  // namespace sf::cli

@@ -5,10 +5,13 @@
 #include <cstring>
 #include <filesystem>
 
+#include "node/base/file.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/cli/files/pending_file.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/ssh/program.h"
 #include "node/types/endpoints/images.h"
 
 namespace sf::cli {
@@ -21,27 +24,58 @@ Result<Value> AsInvalid(Result<Value> written) {
   return written;
 }
 
-/// The metadata of a named snapshot has the blob of each device.
-void WarnOfOtherDisks(const ArtifactView& artifact, const std::filesystem::path& path) {
-  if (!artifact.source_url.starts_with("sf://snapshots/")) return;
+Result<void> CheckIsFree(const std::filesystem::path& path) {
   std::error_code ignored;
-  const std::string stem = path == "-" ? artifact.uuid
-                           : std::filesystem::is_directory(path, ignored)
-                               ? (path / artifact.uuid).string()
-                               : (path.parent_path() / path.stem()).string();
-  std::string commands;
-  for (const auto& entry : artifact.metadata.items()) {
-    if (entry.key() == "nvram" || entry.key() == "tpm") continue;
-    for (const auto& [index, version] : artifact.blobs) {
-      if (version.uuid == artifact.blob_uuid || entry.value() != "sf://blob/" + version.uuid)
-        continue;
-      commands +=
-          fmt::format("{}sf blob download {} {}", commands.empty() ? "" : "; ", version.uuid,
-                      ShellQuoted(fmt::format("{}-{}.qcow2", stem, entry.key())));
-    }
+  if (!std::filesystem::exists(std::filesystem::symlink_status(path, ignored))) return {};
+  return Fail(Code::kInvalid, "{} already exists", path.string());
+}
+
+Result<void> DownloadLayers(ApiClient& client, BlobView blob, std::filesystem::path path) {
+  for (;;) {
+    TRY(WriteDownload(BytesOfBlob(client, blob.uuid), path, 0666,
+                      static_cast<std::uint64_t>(blob.size)));
+    if (!blob.depends_on) return {};
+    // A file refers to the one below it by its UUID.
+    path.replace_filename(*blob.depends_on);
+    if (Exists(path)) return {};
+    blob = TRY(client.Call(endpoints::kGetBlob, {*blob.depends_on}));
   }
-  if (!commands.empty())
-    Warn("this is only the first disk of the snapshot; for the others: " + commands);
+}
+
+Result<void> RunToSuccess(const std::vector<std::string>& words) {
+  if (TRY(RunProgram(words)) == 0) return {};
+  return Fail(Code::kInternal, "{} exited with an error", words.front());
+}
+
+Result<void> DownloadMerged(ApiClient& client, const BlobView& blob,
+                            const std::filesystem::path& path) {
+  if (FindProgram("qemu-img").empty()) {
+    return Fail(Code::kInternal,
+                "this snapshot is stored as a difference, and merging it with its base needs "
+                "qemu-img (Debian package: qemu-utils)");
+  }
+  if (path != "-") TRY(CheckIsFree(path));
+  const HeldInterruption held("deleting the partial download");
+  std::error_code ignored;
+  const std::filesystem::path folder =
+      std::filesystem::absolute(path, ignored).replace_filename(".sf-" + MakeUuid());
+  TRY(AsInvalid(MakeFolder(folder, Readable::kByOwner)));
+  auto merged = [&]() -> Result<void> {
+    TRY(DownloadLayers(client, blob, folder / "difference"));
+    TRY(RunToSuccess({"qemu-img", "convert", "-f", "qcow2", "-O", "qcow2", folder / "difference",
+                      folder / "whole"}));
+    if (path == "-") return RunToSuccess({"cat", folder / "whole"});
+    TRY(CheckIsFree(path));
+    return AsInvalid(ReplaceFile(folder / "whole", path, Durability::kOrdinary));
+  }();
+  (void)RemoveAll(folder);
+  return merged;
+}
+
+/// The metadata of a named snapshot has the blob of each device.
+bool HasSeveralDisks(const ArtifactView& artifact) {
+  const auto others = artifact.metadata.count("nvram") + artifact.metadata.count("tpm");
+  return artifact.source_url.starts_with("sf://snapshots/") && artifact.blobs.size() > others + 1;
 }
 
 }  // namespace
@@ -54,12 +88,7 @@ Result<void> WriteDownload(const ByteSource& content, const std::string& path, u
       return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
     });
   }
-  const auto check_free = [&path]() -> Result<void> {
-    std::error_code ignored;
-    if (!std::filesystem::exists(std::filesystem::symlink_status(path, ignored))) return {};
-    return Fail(Code::kInvalid, "{} already exists", path);
-  };
-  TRY(check_free());
+  TRY(CheckIsFree(path));
   Progress progress;
   const HeldInterruption held("deleting the partial download");
   PendingFile file = TRY(AsInvalid(PendingFile::Create(path, mode)));
@@ -71,7 +100,7 @@ Result<void> WriteDownload(const ByteSource& content, const std::string& path, u
     return AsInvalid(file.Append(bytes));
   };
   TRY(content(append));
-  TRY(check_free());
+  TRY(CheckIsFree(path));
   return AsInvalid(file.Commit());
 }
 
@@ -82,29 +111,61 @@ ByteSource BytesOfBlob(ApiClient& client, std::string blob) {
 Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::path path) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) path /= blob.uuid;
+  if (blob.is_difference) return DownloadMerged(client, blob, path);
   if (path == "-" && blob.depends_on)
     return Fail(
         Code::kInvalid,
         "a thin snapshot has several files: specify a file or directory, not standard output");
-  for (;;) {
-    TRY(WriteDownload(BytesOfBlob(client, blob.uuid), path, 0666,
-                      static_cast<std::uint64_t>(blob.size)));
-    if (!blob.depends_on) return {};
-    // A thin snapshot refers to the file below it by its UUID.
-    path.replace_filename(*blob.depends_on);
-    if (std::filesystem::exists(path, ignored)) return {};
-    blob = TRY(client.Call(endpoints::kGetBlob, {*blob.depends_on}));
-  }
+  return DownloadLayers(client, std::move(blob), std::move(path));
 }
 
 Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
                             const std::filesystem::path& path) {
   if (!artifact.blob_uuid) return Fail(Code::kNotFound, "{} has no version", artifact.source_url);
   const VersionView newest = NewestVersionOf(artifact);
-  WarnOfOtherDisks(artifact, path);
-  return DownloadBlob(
-      client, {.uuid = *artifact.blob_uuid, .size = newest.size, .depends_on = newest.depends_on},
-      path);
+  if (HasSeveralDisks(artifact))
+    Warn(
+        "this is only the first disk of the snapshot; for all: sf image download INSTANCE/SNAPSHOT "
+        "DIRECTORY");
+  return DownloadBlob(client,
+                      {.uuid = *artifact.blob_uuid,
+                       .size = newest.size,
+                       .depends_on = newest.depends_on,
+                       .is_difference = newest.is_difference},
+                      path);
+}
+
+Result<void> DownloadSnapshot(ApiClient& client, const NamedSnapshotView& snapshot,
+                              const std::filesystem::path& path) {
+  if (!snapshot.IsRestorable()) {
+    return Fail(Code::kConflict, "snapshot {} cannot be downloaded: {}", snapshot.name,
+                snapshot.error_message.value_or("it is still in progress"));
+  }
+  if (path == "-" && snapshot.disks.size() > 1)
+    return Fail(Code::kInvalid,
+                "snapshot {} has several disks: specify a file or directory, not standard output",
+                snapshot.name);
+  std::error_code ignored;
+  const bool is_folder = std::filesystem::is_directory(path, ignored);
+  std::vector<std::filesystem::path> files;
+  for (const SnapshotDiskView& disk : snapshot.disks) {
+    std::filesystem::path file = path;
+    if (is_folder) {
+      file /= fmt::format("{}-{}-{}.qcow2", snapshot.instance_name, snapshot.name, disk.device);
+    } else if (!files.empty()) {
+      file.replace_filename(
+          fmt::format("{}-{}{}", path.stem().string(), disk.device, path.extension().string()));
+    }
+    if (file != "-") TRY(CheckIsFree(file));
+    files.push_back(file);
+  }
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    TRY(DownloadBlob(client, TRY(client.Call(endpoints::kGetBlob, {snapshot.disks[i].blob_uuid})),
+                     files[i]));
+    if (files.size() > 1)
+      Hint(fmt::format("{} is in {}", snapshot.disks[i].device, files[i].string()));
+  }
+  return {};
 }
 
 }  // namespace sf::cli

@@ -9,6 +9,7 @@
 #include "node/cli/client.h"
 #include "node/cli/files/file_tree.h"
 #include "node/types/artifact.h"
+#include "node/types/restore.h"
 
 namespace sf::cli {
 
@@ -20,10 +21,15 @@ Result<void> WriteDownload(const ByteSource& content, const std::string& path, u
 ByteSource BytesOfBlob(ApiClient& client, std::string blob);
 
 /// Writes a blob to a file or a folder. Also writes the files that a thin snapshot needs, beside
-/// it.
+/// it. A difference is merged with its base, by qemu-img.
 Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::path path);
 
 Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
                             const std::filesystem::path& path);
+
+/// Writes each disk as a standalone file: into a folder, or the first one to `path`, and the others
+/// beside it with their devices in their names.
+Result<void> DownloadSnapshot(ApiClient& client, const NamedSnapshotView& snapshot,
+                              const std::filesystem::path& path);
 
 }  // namespace sf::cli

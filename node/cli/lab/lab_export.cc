@@ -70,6 +70,8 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
   request.metadata.erase(kLabOwner);
   request.delete_after_s = view.delete_after_s;
   request.placed_on = view.requested_placement;
+  if (view.snapshots)
+    request.snapshots = {view.snapshots->every_s, view.snapshots->keep, view.snapshots->name};
   for (const InterfaceView& nic : view.interfaces) {
     const std::string network = present.NameOfNetwork(nic.network_uuid);
     request.interfaces.push_back(
@@ -185,6 +187,8 @@ void ShortenMachine(json& machine) {
   if (machine.contains("memory")) machine["memory"] = ShortMemory(machine["memory"]);
   if (machine.contains("delete_after"))
     machine["delete_after"] = ShortTime(machine["delete_after"]);
+  if (machine.contains("snapshots"))
+    machine["snapshots"]["every"] = ShortTime(machine["snapshots"]["every"]);
   // A text that looks like base64 would be decoded.
   const auto text = DecodeBase64(TextAt(machine, "user_data"));
   if (text && !text->empty() && !FindBadUtf8(*text) && !DecodeBase64(*text))
@@ -226,6 +230,7 @@ ExportedLab ToLab(const LabObjects& present,
 }
 
 json InShortForms(json lab) {
+  if (lab.contains("delete_after")) lab["delete_after"] = ShortTime(lab["delete_after"]);
   for (const std::string kind : {"instances", "groups"}) {
     if (!lab.contains(kind)) continue;
     for (json& entry : lab[kind]) {

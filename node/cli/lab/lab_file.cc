@@ -42,6 +42,7 @@ json LabSchema(const json& api) {
               {"required", {"name"}},
               {"properties",
                {{"name", {{"type", "string"}}},
+                {"delete_after", {{"type", "integer"}, {"minimum", 0}}},
                 {"networks", list(NetworkCreate::kSchema)},
                 {"instances", list(InstanceCreate::kSchema)},
                 {"groups", list(GroupCreate::kSchema)}}}};
@@ -50,7 +51,7 @@ json LabSchema(const json& api) {
 Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
   if (field == "memory" && !in_video) return Size(field, text, kMegabyte);
   if (field == "size" || field == "spare_disk") return Size(field, text, kGigabyte);
-  if (field == "delete_after") return text == "never" ? 0 : Lifetime(field, text);
+  if (field == "delete_after" || field == "every") return LifetimeOrNever(field, text);
   return WholeNumber(field, text);
 }
 
@@ -82,10 +83,10 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     // Exports have seconds. But the author of a small number means another unit.
     constexpr int kMinute = 60;
     const bool lacks_unit = field == "delete_after" && value > 0 && value < kMinute;
-    const std::int64_t number =
-        value.is_number_integer() && !lacks_unit
-            ? value.get<std::int64_t>()
-            : TRY(ToInteger(field, text, at.parent_pointer().back() == "video"));
+    const bool in_video = NameOf(at.parent_pointer()) == "video";
+    const std::int64_t number = value.is_number_integer() && !lacks_unit
+                                    ? value.get<std::int64_t>()
+                                    : TRY(ToInteger(field, text, in_video));
     if (number >= schema.value("minimum", number)) return number;
     return Fail(Code::kInvalid, "{} must be at least {}", field, schema["minimum"].dump());
   }
@@ -173,6 +174,8 @@ struct ShortForms {
     }
     for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
       TRY(ExpandMachine(at));
+      if (TextAt(file.root[at], "snapshots") == "never")
+        file.root[at]["snapshots"] = {{"every", 0}};
       TRY(ExpandPorts(at / "ports"));
     }
     for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
@@ -273,11 +276,19 @@ struct References {
 
 }  // namespace
 
+std::int64_t LifetimeIn(const Document& file) {
+  const json lifetime = file.root.value("delete_after", json());
+  return lifetime.is_null() ? 0 : lifetime.get<std::int64_t>();
+}
+
 Result<void> CheckLab(Document& file, const json& api) {
   json& root = file.root;
   if (root.is_null()) return file.Mistake(Pointer(), "the file is empty");
   TRY(ShortForms{file}.Expand());
   TRY((Checker{file, api}.Check(root, LabSchema(api), Pointer())));
+  if (const std::int64_t lifetime = LifetimeIn(file); lifetime > 0 && lifetime < kShortestNoticeS)
+    return file.Mistake(Pointer("/delete_after"),
+                        "delete_after of a file must be at least a minute");
   References references{file};
   for (std::size_t i = 0; i < root["networks"].size(); ++i)
     TRY(references.CheckNetwork(root["networks"][i], Pointer("/networks") / i));

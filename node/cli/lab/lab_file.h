@@ -9,4 +9,7 @@ namespace sf::cli {
 /// Expands its short forms, and gives each value the type that the API has. kInvalid names a place.
 Result<void> CheckLab(Document& file, const nlohmann::json& api);
 
+/// Returns the `delete_after` at the top of a checked file, or 0.
+std::int64_t LifetimeIn(const Document& file);
+
 }  // namespace sf::cli

@@ -218,6 +218,15 @@ Result<void> CheckNoMoveLiftsSources(const Document& file, const LabObjects& pre
   return {};
 }
 
+/// The cluster itself replaces members without a question, so they hold no data.
+bool NeedsConfirmation(const LabStep& step) {
+  if (!step.change.loses_disks) return false;
+  if (step.step.kind != ObjectKind::kGroup || step.deletes()) return true;
+  return std::ranges::any_of(step.change.differences, [](const Difference& difference) {
+    return !difference.in_place && !difference.field.starts_with("instance.");
+  });
+}
+
 /// Returns the place in the file of `field`, which is a field of the request of `step`, such as
 /// "disk[0].bus".
 Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
@@ -262,6 +271,7 @@ Result<Plan> PlanLab(const Document& file, const LabObjects& present,
     if (step.is_network() && (step.deletes() || step.change.verdict == ChangeVerdict::kReplace))
       TRY(CheckNetworkMayEnd(file, present, tried, step));
     plan.loses_disks = plan.loses_disks || step.change.loses_disks;
+    plan.needs_confirmation = plan.needs_confirmation || NeedsConfirmation(step);
     plan.steps.push_back(step);
   }
   TRY(CheckNoMoveLiftsSources(file, present, plan.steps));

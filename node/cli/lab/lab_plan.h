@@ -53,6 +53,8 @@ struct Plan {
   /// Holds only the steps that change something, in an order that works.
   std::vector<LabStep> steps;
   bool loses_disks = false;
+  /// It loses others than those of a group's members that get successors.
+  bool needs_confirmation = false;
 };
 
 /// `tried` has the node's answers. Returns kInvalid if the file would change an object that is not

@@ -158,6 +158,9 @@ class StepDetails {
     if (field == "memory") return ShortMemory(value);
     if (field == "spare_disk") return ShowAny(value) + "G";
     if (field == "delete_after") return ShortTime(value);
+    if (field == "snapshots" && value.is_object())
+      return fmt::format("{}, every {}, keeping {}", TextAt(value, "name"),
+                         ShortTime(value["every"]), ShowAny(value["keep"]));
     if (field == "user_data") return ShowUserData(value);
     if (field == "ssh_key") return ShowSshKeys(value);
     if (value.is_null() && (field == "open_ports" || field == "reach")) return "all";

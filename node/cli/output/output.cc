@@ -100,6 +100,7 @@ std::string TextOf(const Cell& cell, Style style) {
     case Format::kAge:
       if (value.is_number() && style != Style::kSimple) return AgeInWords(value.get<double>());
       [[fallthrough]];
+    case Format::kOptionalTime:
     case Format::kTime:
       if (!value.is_number()) break;
       return Time(static_cast<std::time_t>(value.get<double>()), style.columns > 0);
@@ -207,8 +208,9 @@ std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects,
     const bool is_for_people = column.format == Format::kAdmitted;
     if (is_for_people && style == Style::kSimple) return true;
     const auto lacks_it = [&](const json& one) { return ValueAt(one, column.field).is_null(); };
-    return (is_for_people || column.format == Format::kOptional) &&
-           std::ranges::all_of(objects, lacks_it);
+    const bool is_optional =
+        column.format == Format::kOptional || column.format == Format::kOptionalTime;
+    return (is_for_people || is_optional) && std::ranges::all_of(objects, lacks_it);
   });
   return columns;
 }

@@ -15,15 +15,16 @@
 namespace sf::cli {
 
 enum class Format {
-  kPlain,      ///< text as it is, null as "-", lists joined by commas, objects as JSON
-  kTime,       ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
-  kAddresses,  ///< of interfaces: "10.0.0.20 (192.168.20.3)"; on a terminal, with AdmittedAt()
-  kAdmitted,   ///< AdmittedAt(); left out with --simple, and if no interface floats
-  kNodeState,  ///< on a terminal: "up, network node, drained"
-  kBytes,      ///< "1.1 GiB"; for scripts, the number
-  kAge,        ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
-  kActor,      ///< who caused an event
-  kOptional,   ///< as kPlain, but left out if no object has the field, so that old scripts work
+  kPlain,         ///< text as it is, null as "-", lists joined by commas, objects as JSON
+  kTime,          ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
+  kAddresses,     ///< of interfaces: "10.0.0.20 (192.168.20.3)"; on a terminal, with AdmittedAt()
+  kAdmitted,      ///< AdmittedAt(); left out with --simple, and if no interface floats
+  kNodeState,     ///< on a terminal: "up, network node, drained"
+  kBytes,         ///< "1.1 GiB"; for scripts, the number
+  kAge,           ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
+  kActor,         ///< who caused an event
+  kOptional,      ///< as kPlain, but left out if no object has the field, so that old scripts work
+  kOptionalTime,  ///< as kTime, and left out likewise
 };
 
 /// A field of an object: its title, and where it is in the answer.

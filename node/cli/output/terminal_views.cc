@@ -203,6 +203,16 @@ std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
 
 }  // namespace
 
+Cells ScheduleCells(const InstanceView& instance) {
+  if (!instance.snapshots) return {};
+  const SnapshotScheduleView& schedule = *instance.snapshots;
+  return {{"Snapshots", fmt::format("{}, every {}, keeping {}", schedule.name,
+                                    DurationInWords(schedule.every_s), schedule.keep)},
+          {"Last snapshot", schedule.last_at, Format::kTime},
+          {"Next snapshot", schedule.next_at, Format::kTime},
+          {"Snapshot error", schedule.error}};
+}
+
 Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string& answer,
                                         Style style) {
   const auto instances = TRY(ParseAnswer<std::vector<InstanceView>>(answer));
@@ -226,6 +236,7 @@ Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& ans
   const auto instance = TRY(ParseAnswer<InstanceView>(answer));
   const auto ports = client.Call(endpoints::kListInstancePorts, {instance.uuid});
   Cells cells = InstanceSummary(instance, ports.value_or(std::vector<InstancePortView>()));
+  std::ranges::move(ScheduleCells(instance), std::back_inserter(cells));
   std::ranges::move(InstanceDetails(instance), std::back_inserter(cells));
   std::vector<Cells> interfaces;
   interfaces.reserve(instance.interfaces.size());

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/cli/output/output.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 
@@ -33,5 +34,8 @@ Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& an
 Result<std::string> KeysOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 Result<std::string> ArtifactOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+/// Describes the schedule of an instance's snapshots, if it has one.
+Cells ScheduleCells(const InstanceView& instance);
 
 }  // namespace sf::cli

@@ -28,19 +28,6 @@ constexpr char kViewer[] = "remote-viewer";
 
 const char* own_name = "sf";
 
-/// Finds a program as a shell does. The result is empty if there is none.
-std::filesystem::path FindProgram(const std::string& name) {
-  if (name.find('/') != std::string::npos) return name;
-  const char* const path = std::getenv("PATH");
-  for (const std::string& folder : SplitAt(path == nullptr ? "" : path, ':')) {
-    std::filesystem::path file = std::filesystem::path(folder) / name;
-    std::error_code missing;
-    if (std::filesystem::is_regular_file(file, missing) && ::access(file.c_str(), X_OK) == 0)
-      return file;
-  }
-  return {};
-}
-
 /// Leaves the process unreaped, so that no other one gets its number while sf may still kill it.
 void AwaitEndOf(pid_t process) {
   siginfo_t ignored;
@@ -151,6 +138,18 @@ bool Program::HasEnded() const {
   return process_ == 0 ||
          ::waitid(P_PID, static_cast<id_t>(process_), &ended, WEXITED | WNOWAIT | WNOHANG) != 0 ||
          ended.si_pid != 0;
+}
+
+std::filesystem::path FindProgram(const std::string& name) {
+  if (name.find('/') != std::string::npos) return name;
+  const char* const path = std::getenv("PATH");
+  for (const std::string& folder : SplitAt(path == nullptr ? "" : path, ':')) {
+    std::filesystem::path file = std::filesystem::path(folder) / name;
+    std::error_code missing;
+    if (std::filesystem::is_regular_file(file, missing) && ::access(file.c_str(), X_OK) == 0)
+      return file;
+  }
+  return {};
 }
 
 Result<int> RunProgram(const std::vector<std::string>& words) {

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <memory>
@@ -62,6 +63,9 @@ class Program {
   const int end_signal_;
   std::future<void> ended_;
 };
+
+/// Finds a program as a shell does. The result is empty if there is none.
+std::filesystem::path FindProgram(const std::string& name);
 
 /// Runs a program with this terminal, and waits for its end.
 Result<int> RunProgram(const std::vector<std::string>& words);

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <thread>
 
+#include "node/cli/ssh/program.h"
 #include "node/protocols/bell.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/tunnels.h"

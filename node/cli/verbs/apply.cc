@@ -5,13 +5,17 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <utility>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/lab/applied_files.h"
+#include "node/cli/lab/lab_deadline.h"
 #include "node/cli/lab/lab_file.h"
 #include "node/cli/lab/lab_report.h"
+#include "node/cli/lab/lab_restores.h"
 #include "node/cli/lab/lab_run.h"
 #include "node/cli/lab/lab_trial.h"
 #include "node/cli/lab/yaml_reader.h"
@@ -34,11 +38,23 @@ Result<Document> ReadLab(ApiClient& client, const std::string& path) {
   return file;
 }
 
+/// For a deletion, the name of a file stands for a file that lists nothing.
+Result<Document> ReadLabToDelete(ApiClient& client, const std::string& word) {
+  std::error_code ignored;
+  if (word == "-" || (Exists(word) && !std::filesystem::is_directory(word, ignored)))
+    return ReadLab(client, word);
+  if (TRY(IsApplied(client, word))) return Document{word, {{"name", word}}};
+  return Fail(Code::kNotFound,
+              "{} is neither a file nor the name of an applied one; see sf apply --list", word);
+}
+
 struct Prepared {
   LabObjects present;
   Plan plan = {};
   std::vector<PlanEntry> entries = {};
   std::vector<std::string> warnings = {};
+  LifetimeChange lifetime = {};
+  std::string restores = {};  ///< See OfferRestores().
 };
 
 Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWish& wish,
@@ -48,6 +64,12 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   const Trial trial = TRY(TryLab(client, file, steps.steps));
   prepared.plan = TRY(PlanLab(file, prepared.present, trial.steps));
   prepared.entries = DescribePlan(prepared.plan, prepared.present);
+  prepared.restores = TRY(OfferRestores(client, prepared.plan));
+  const std::string name = file.root.at("name");
+  const std::int64_t present_lifetime = TRY(ReadDeadlines(client))[name].delete_after_s;
+  prepared.lifetime = {name, present_lifetime, wish.deletes_all ? 0 : LifetimeIn(file)};
+  if (const auto entry = prepared.lifetime.Describe(); entry && !wish.deletes_all)
+    prepared.entries.push_back(*entry);
   prepared.warnings = steps.warnings;
   // The warning of a real call would come too late, or never.
   for (const LabStep& step : trial.steps) {
@@ -123,48 +145,81 @@ std::string OutcomeOf(ApiClient& client, const Plan& plan, const LabObjects& pre
 }
 
 Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
-  const Document file = TRY(ReadLab(client, Text(given, "file")));
+  if (Has(given, "list")) return ListAppliedFiles(client, style);
+  const std::string& path = Text(given, "file");
+  const Document file =
+      TRY(Has(given, "delete") ? ReadLabToDelete(client, path) : ReadLab(client, path));
   const LabWish wish{.name_space = client.name_space(),
                      .adopts = Has(given, "adopt"),
                      .deletes_all = Has(given, "delete")};
   if (Has(given, "dry-run")) {
-    PrintPlan(client, TRY(Prepare(client, file, wish)), style);
+    const Prepared prepared = TRY(Prepare(client, file, wish));
+    PrintPlan(client, prepared, style);
+    if (!prepared.restores.empty()) Warn(prepared.restores);
     return Outcome{};
   }
   LabLock lock(client);
   Prepared prepared = TRY(PrepareInTurn(client, file, wish, lock));
   PrintPlan(client, prepared, style);
-  if (prepared.plan.loses_disks && !Has(given, "yes")) {
-    if (::isatty(STDIN_FILENO) != 1)
-      return Fail(Code::kConflict, "this would delete disks; pass --yes to confirm");
+  const bool deletes_disks = prepared.plan.needs_confirmation;
+  if ((deletes_disks || !prepared.restores.empty()) && !Has(given, "yes")) {
+    if (::isatty(STDIN_FILENO) != 1) {
+      return Fail(Code::kConflict, "{}; pass --yes to confirm{}{}",
+                  deletes_disks ? "this would delete disks" : "nothing was changed",
+                  prepared.restores.empty() ? "" : ": ", prepared.restores);
+    }
     // The answer may take hours, or never come. So the run releases the lock, and plans again
     // afterwards.
     lock.Release();
-    TRY(Confirm(DescribeLoss(prepared.entries, prepared.present)));
+    const std::string loss = deletes_disks ? DescribeLoss(prepared.entries, prepared.present) : "";
+    TRY(Confirm(std::string(Trimmed(loss + " " + prepared.restores))));
     const auto confirmed = std::move(prepared.entries);
     prepared = TRY(PrepareInTurn(client, file, wish, lock));
     if (prepared.entries != confirmed)
       return Fail(Code::kConflict,
                   "the namespace has changed since this plan was shown; run sf apply again");
   }
+  // It comes first, so that what an interrupted run leaves expires, too.
+  if (!wish.deletes_all) TRY(prepared.lifetime.Begin(client));
   const LabObjects present =
       TRY(RunPlan(client, file, prepared.plan, std::move(prepared.present), lock));
-  return Outcome{style == Style::kPretty ? OutcomeOf(client, prepared.plan, present) : ""};
+  if (wish.deletes_all) TRY(prepared.lifetime.Begin(client));
+  if (style != Style::kPretty) return Outcome{};
+  std::string text = OutcomeOf(client, prepared.plan, present);
+  if (prepared.lifetime.to > 0)
+    text += fmt::format("  all of this is deleted {} after the last sf apply\n",
+                        ShortTime(prepared.lifetime.to));
+  return Outcome{text};
+}
+
+Result<void> CheckFileOrList(Verb& /*verb*/, const Arguments& given) {
+  if (Has(given, "list") == Has(given, "file"))
+    return Fail(Code::kInvalid, "specify either a file or --list");
+  if (!Has(given, "list")) return {};
+  return CheckLacks(given, {"dry-run", "delete", "adopt"}, "cannot be used with --list");
 }
 
 }  // namespace
 
 Verb ApplyCommand() {
-  Verb verb =
-      MakeVerb("apply", endpoints::kCreateInstance,
-               "Create or update the networks, instances and groups of a lab file. Only objects "
-               "that belong to this file are changed.",
-               "apply lab.yaml", Nothing(),
-               {{"file", "YAML or JSON, as printed by sf export; - for standard input"},
-                {"--dry-run", "only check the file and print the plan", {}, Type::kSwitch},
-                {"--delete", "delete the file's objects, with their disks", {}, Type::kSwitch},
-                {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
-                {"-y,--yes", "delete disks without asking for confirmation", {}, Type::kSwitch}});
+  Verb verb = MakeVerb(
+      "apply", endpoints::kCreateInstance,
+      "Create or update the networks, instances and groups of a lab file. Only objects "
+      "that belong to this file are changed.",
+      "apply lab.yaml", Nothing(),
+      {{"[file]", "YAML or JSON, as printed by sf export; - for standard input"},
+       {"--dry-run", "only check the file and print the plan", {}, Type::kSwitch},
+       {"--delete",
+        "delete the file's objects, with their disks; FILE may be only its name",
+        {},
+        Type::kSwitch},
+       {"--list", "list the files that own objects, with their deadlines", {}, Type::kSwitch},
+       {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
+       {"-y,--yes",
+        "delete disks, or create an instance that could be restored, without asking",
+        {},
+        Type::kSwitch}});
+  verb.adapt = &CheckFileOrList;
   verb.run = &Apply;
   return verb;
 }

@@ -1,12 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
+
 #include "node/cli/args/verb.h"
 
+// sf takes an unnamed snapshot of one disk only to make an image of it.
 namespace sf::cli {
 
-Verb SnapshotVerb();
+/// Serves as Confirmation::loss of SaveDiskAsImage().
+Result<std::string> LossOfOldestUnnamed(ApiClient& client, const Target& target);
 
-Verb ListSnapshotsVerb();
+/// Runs `sf instance snapshot --label`.
+Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, Style style);
+
+/// The other snapshots of the disk are versions of the same artifact, and stay.
+Result<void> DeleteUnnamedSnapshot(ApiClient& client, const std::string& artifact,
+                                   const std::string& blob);
 
 }  // namespace sf::cli

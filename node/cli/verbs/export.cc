@@ -4,6 +4,7 @@
 
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/lab/lab_deadline.h"
 #include "node/cli/lab/lab_export.h"
 #include "node/cli/lab/yaml_writer.h"
 #include "node/cli/output/exit_status.h"
@@ -49,7 +50,11 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
     const auto records = TRY(client.Call(endpoints::kListDnsRecords, {network.uuid}));
     dns[network.uuid].assign(records.begin(), records.end());
   }
-  const ExportedLab exported = ToLab(present, dns, client.name_space());
+  ExportedLab exported = ToLab(present, dns, client.name_space());
+  const LabDeadlines deadlines = DeadlinesIfKnown(client);
+  if (const auto own = deadlines.find(exported.lab["name"].get<std::string>());
+      own != deadlines.end())
+    exported.lab["delete_after"] = own->second.delete_after_s;
   int status = 0;
   for (const std::string& omission : exported.omissions)
     status = ReportError({Code::kConflict, omission});

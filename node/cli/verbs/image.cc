@@ -14,6 +14,7 @@
 #include "node/cli/files/stored_images.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/verbs/named_snapshots.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/images.h"
 
@@ -180,6 +181,12 @@ Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& imag
 Result<void> DeleteNamed(ApiClient& client, const Arguments& given, const std::string& name) {
   const ImageView image = TRY(AskImage(client, name));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
+  if (image.kind == ImageKind::kSnapshot) {
+    return Fail(Code::kConflict,
+                "{} is a snapshot; find it with sf instance snapshots, and delete it with sf "
+                "instance delete-snapshot",
+                name);
+  }
   const bool is_fetched_again =
       image.kind == ImageKind::kShortName || image.kind == ImageKind::kUrl;
   if (!image.groups.empty() && !is_fetched_again) {
@@ -225,7 +232,16 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
 }
 
 Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  const std::string& name = Text(given, "image");
+  if (const std::size_t slash = name.rfind('/');
+      slash != std::string::npos && name.find(':') == std::string::npos) {
+    const std::string snapshot = name.substr(slash + 1);
+    const auto all = TRY(SnapshotsOf(client, name.substr(0, slash), snapshot));
+    TRY(DownloadSnapshot(client, all[TRY(PositionOfSnapshot(all, snapshot))],
+                         Text(given, "destination")));
+    return Outcome{};
+  }
+  const ImageView image = TRY(AskImage(client, name));
   const ArtifactView artifact =
       TRY(image.artifact_uuid ? client.Call(endpoints::kGetArtifact, {*image.artifact_uuid})
                               : FetchImage(client, image.name));
@@ -274,8 +290,11 @@ Noun ImageNoun() {
                  "share mine", {kImageName, Hidden(YesFlag())}, &ShareImage),
        ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare mine",
                  {kImageName}, &UnshareImage),
-       ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",
-                 "download mine disk.qcow2", {kImageName, {"destination", "local file to create"}},
+       ImageVerb("download", endpoints::kDownloadBlob,
+                 "Download an image, or all disks of a snapshot, to new files.",
+                 "download mine disk.qcow2",
+                 {{"image", "its name, as in sf image list, or INSTANCE/SNAPSHOT"},
+                  {"destination", "local file to create, or a directory"}},
                  &DownloadImage)}};
 }
 

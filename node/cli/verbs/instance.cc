@@ -14,7 +14,6 @@
 #include "node/cli/output/terminal_views.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/agent.h"
-#include "node/cli/verbs/disk_snapshots.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/named_snapshots.h"
@@ -23,6 +22,7 @@
 #include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/remove_key.h"
 #include "node/cli/verbs/restore.h"
+#include "node/cli/verbs/snapshot.h"
 #include "node/cli/verbs/streams.h"
 #include "node/cli/verbs/tag_selection.h"
 #include "node/cli/verbs/tags.h"
@@ -88,6 +88,12 @@ View InstanceRecord() {
               {"User data", &InstanceView::user_data},
               {"Metadata", &InstanceView::metadata},
               {"Undo until", &InstanceView::undo_until, Format::kTime},
+              {"Last snapshot",
+               {&InstanceView::snapshots, &SnapshotScheduleView::last_at},
+               Format::kOptionalTime},
+              {"Next snapshot",
+               {&InstanceView::snapshots, &SnapshotScheduleView::next_at},
+               Format::kOptionalTime},
               {"Password", &InstanceView::password, Format::kOptional}},
              {{"Disks",
                &InstanceView::disk_spec,

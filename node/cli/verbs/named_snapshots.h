@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,21 +14,15 @@ namespace sf::cli {
 Result<std::string> RenderNamedSnapshots(const std::string& answer, Style style,
                                          bool with_instances = false);
 
-/// Returns the named snapshots of `instance`, which may be deleted.
+/// Returns the snapshots of `instance`, which may be deleted, also the unnamed ones. Of several
+/// instances of that name, it takes the one with the snapshot `having`.
 Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std::string& instance,
-                                                   std::string* text = nullptr);
-/// The same after a request has failed with `error`. That stands unless the instance is deleted.
-Result<std::vector<NamedSnapshotView>> SnapshotsOfDeleted(ApiClient& client,
-                                                          const std::string& instance,
-                                                          const Error& error,
-                                                          std::string* text = nullptr);
+                                                   const std::optional<std::string>& having = {});
 
 Result<std::size_t> PositionOfSnapshot(const std::vector<NamedSnapshotView>& snapshots,
                                        const std::string& name);
 
-/// Runs `sf instance snapshot` with a name.
-Result<Outcome> TakeNamedSnapshot(ApiClient& client, const Arguments& given, Style style);
-
+Verb ListSnapshotsVerb();
 Verb DeleteSnapshotVerb();
 
 }  // namespace sf::cli

@@ -2,7 +2,8 @@
 #include "node/cli/verbs/restore.h"
 
 #include <algorithm>
-#include <filesystem>
+#include <functional>
+#include <map>
 #include <set>
 
 #include "node/base/reference.h"
@@ -27,72 +28,26 @@ using NamedSnapshots = std::vector<NamedSnapshotView>;
 
 const Verb& InstanceVerb(std::string_view name) { return *FindVerb(*FindNoun("instance"), name); }
 
-struct Lineage {
-  std::string name_space;
-  std::set<std::string> uuids;  ///< those that the instance has had, as far as they are known
-};
-
-Result<Lineage> LineageOf(ApiClient& client, const std::string& instance,
-                          const NamedSnapshots& named) {
-  std::set<std::string> uuids;
-  InstanceQuery query;
-  query.all = true;
-  if (named.empty()) {
-    const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
-    uuids.insert(now.uuid);
-    query.name_space = now.name_space;
-  } else {
-    query.name = named.back().instance_name;
-    query.name_space = named.back().name_space;
-  }
-  for (const NamedSnapshotView& one : named)
-    uuids.insert({one.instance_uuid, one.current_instance_uuid.value_or(one.instance_uuid)});
-  for (const InstanceView& one : TRY(client.Call(endpoints::kListInstances, {}, query))) {
-    if (one.replaces && (uuids.contains(*one.replaces) || uuids.contains(one.uuid)))
-      uuids.insert({*one.replaces, one.uuid});
-  }
-  return Lineage{query.name_space.value_or(""), uuids};
-}
-
-/// Returns, by device, the images of the unnamed snapshots that are newer than all `named` ones.
-Result<std::map<std::string, std::string>> NewerUnnamed(ApiClient& client,
-                                                        const std::string& instance,
-                                                        const NamedSnapshots& named) {
-  const auto [owner, uuids] = TRY(LineageOf(client, instance, named));
-  ArtifactQuery query;
-  query.children = MayBeChild(owner);
+/// Returns, by device, the images of the unnamed snapshots that are newer than all named ones.
+std::map<std::string, std::string> NewerUnnamed(const NamedSnapshots& all) {
   std::map<std::string, std::string> images;
-  std::map<std::string, double> times;
-  for (const ArtifactView& artifact : TRY(client.Call(endpoints::kListArtifacts, {}, query))) {
-    const std::filesystem::path url = artifact.source_url;
-    if (!artifact.source_url.starts_with("sf://instance/") || !artifact.blob_uuid ||
-        !uuids.contains(url.parent_path().filename()) || url.filename() == "nvram")
-      continue;
-    const double taken = TRY(client.Call(endpoints::kGetBlob, {*artifact.blob_uuid})).fetched_at;
-    if (taken <= std::max(times[url.filename()], named.empty() ? 0 : named.back().created_at))
-      continue;
-    times[url.filename()] = taken;
-    images[url.filename()] = "sf://snapshot/" + artifact.uuid;
+  for (auto one = all.rbegin(); one != all.rend() && one->IsUnnamed(); ++one) {
+    for (const SnapshotDiskView& disk : one->disks)
+      images.emplace(disk.device, "sf://snapshot/" + one->artifact_uuid);
   }
   return images;
 }
 
-bool IsRestorable(const NamedSnapshotView& snapshot) {
-  return snapshot.state == SnapshotState::kCreated && !snapshot.error_message;
-}
-
-/// The name of a living instance hides deleted ones. Returns advice if one of those has the
-/// snapshot `name`, or without a name any snapshot. Otherwise, it returns an empty text.
-std::string AdviceOnNamesake(ApiClient& client, const std::string& instance,
-                             const std::optional<std::string>& name) {
+/// The name of a living instance hides deleted ones. Returns advice if one of those has a snapshot,
+/// and otherwise an empty text.
+std::string AdviceOnNamesake(ApiClient& client, const std::string& instance) {
   const auto now = client.Call(endpoints::kGetInstance, {instance});
   if (!now) return "";
   const NamedSnapshots all =
       client.Call(endpoints::kFindNamedSnapshots, {}, In<NamedSnapshotQuery>(now->name_space))
           .value_or(NamedSnapshots());
   const auto found = std::find_if(all.rbegin(), all.rend(), [&](const NamedSnapshotView& one) {
-    return one.instance_name == now->name && !one.current_instance_uuid && IsRestorable(one) &&
-           one.name == name.value_or(one.name);
+    return one.instance_name == now->name && !one.current_instance_uuid && one.IsRestorable();
   });
   if (found == all.rend()) return "";
   return fmt::format(
@@ -103,8 +58,9 @@ std::string AdviceOnNamesake(ApiClient& client, const std::string& instance,
 
 /// An older snapshot must not silently take the place of the one that the user has just made.
 Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& instance,
-                                         const NamedSnapshots& named) {
-  const auto unnamed = TRY(NewerUnnamed(client, instance, named));
+                                         NamedSnapshots named) {
+  const auto unnamed = NewerUnnamed(named);
+  std::erase_if(named, std::mem_fn(&NamedSnapshotView::IsUnnamed));
   if (!unnamed.empty()) {
     std::string advice = "sf instance create NAME";
     for (const auto& [device, image] : unnamed) advice += " --disk " + image;
@@ -121,12 +77,13 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
         instance, advice);
   }
   if (named.empty()) {
-    std::string advice = AdviceOnNamesake(client, instance, std::nullopt);
+    std::string advice = AdviceOnNamesake(client, instance);
     if (advice.empty())
       advice = fmt::format("; to take one: sf instance snapshot {} NAME", instance);
     return Fail(Code::kNotFound, "{} has no snapshot{}", instance, advice);
   }
-  const auto good = std::find_if(named.rbegin(), named.rend(), IsRestorable);
+  const auto good =
+      std::find_if(named.rbegin(), named.rend(), std::mem_fn(&NamedSnapshotView::IsRestorable));
   if (const auto& error = named.back().error_message; error && good != named.rend()) {
     return Fail(Code::kConflict,
                 "the newest snapshot, {}, cannot be restored ({}); for the newest good one: sf "
@@ -141,15 +98,11 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
 /// Waits for the snapshot if it is under way.
 Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& instance,
                                          const std::optional<std::string>& name) {
-  const NamedSnapshots all = TRY(SnapshotsOf(client, instance));
-  NamedSnapshotView chosen;
-  if (name) {
-    auto position = PositionOfSnapshot(all, *name);
-    if (!position) position.error().message += AdviceOnNamesake(client, instance, name);
-    chosen = all[TRY(std::move(position))];
-  } else {
-    chosen = TRY(NewestSnapshot(client, instance, all));
-  }
+  const NamedSnapshots all = TRY(SnapshotsOf(client, instance, name));
+  const NamedSnapshotView chosen =
+      name ? all[TRY(PositionOfSnapshot(all, *name))] : TRY(NewestSnapshot(client, instance, all));
+  if (chosen.IsUnnamed())
+    return Fail(Code::kConflict, "{} is unnamed, so it can only be used as an image", chosen.name);
   if (chosen.name_space != client.name_space())
     Hint(fmt::format("instance {} belongs to namespace {}", chosen.instance_name,
                      chosen.name_space));

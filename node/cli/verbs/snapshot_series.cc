@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/snapshot_series.h"
 
-#include <fmt/chrono.h>
-
 #include <algorithm>
 
 namespace sf::cli {
@@ -17,10 +15,6 @@ bool IsInSeries(const std::string& name, const std::string& series) {
 
 }  // namespace
 
-std::string NameInSeries(const std::string& series, std::time_t time) {
-  return fmt::format("{}-{:%Y%m%d-%H%M%S}", series, fmt::gmtime(time));
-}
-
 // The order is that of the cluster, because the clock of a client may be wrong.
 std::vector<std::string> ExpiredInSeries(const std::vector<NamedSnapshotView>& all,
                                          const std::string& series, const std::string& newest,
@@ -28,10 +22,10 @@ std::vector<std::string> ExpiredInSeries(const std::vector<NamedSnapshotView>& a
   std::vector<std::string> expired;
   auto one = std::ranges::find(all.rbegin(), all.rend(), newest, &NamedSnapshotView::name);
   for (; one != all.rend(); ++one) {
-    if (!IsInSeries(one->name, series)) continue;
+    if (one->is_scheduled || !IsInSeries(one->name, series)) continue;
     if (keep == 0) {
       expired.push_back(one->name);
-    } else if (one->state == SnapshotState::kCreated && !one->error_message) {
+    } else if (one->IsRestorable()) {
       --keep;
     }
   }

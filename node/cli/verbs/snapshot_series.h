@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <ctime>
 #include <string>
 #include <vector>
 
@@ -11,14 +10,9 @@
 // The snapshots of `--keep`.
 namespace sf::cli {
 
-/// A name has 63 characters at most, and the time takes 16 of them.
-inline constexpr std::size_t kMaxSeriesName = 47;
-
-/// Returns a name such as nightly-20270103-041500, in UTC.
-std::string NameInSeries(const std::string& series, std::time_t time);
-
 /// Returns those of `series` that are older than `newest` and `keep` - 1 usable ones before it.
-/// `all` has the snapshots of one instance, the oldest first.
+/// `all` has the snapshots of one instance, the oldest first. Those of a schedule are no part of
+/// it.
 std::vector<std::string> ExpiredInSeries(const std::vector<NamedSnapshotView>& all,
                                          const std::string& series, const std::string& newest,
                                          std::int64_t keep);

@@ -46,8 +46,9 @@ Result<void> CheckIsNotStuck(const InstanceView& instance) {
 }
 
 ByteProgress TransferOf(ApiClient& client, const NamedSnapshotView& snapshot) {
-  const auto all = client.Call(endpoints::kFindNamedSnapshots, {},
-                               {In<ListScope>(snapshot.name_space), snapshot.instance_uuid});
+  auto query = In<NamedSnapshotQuery>(snapshot.name_space);
+  query.instance = snapshot.instance_uuid;
+  const auto all = client.Call(endpoints::kFindNamedSnapshots, {}, query);
   if (!all) return {};
   const auto now =
       std::ranges::find(*all, snapshot.artifact_uuid, &NamedSnapshotView::artifact_uuid);
@@ -103,7 +104,7 @@ Result<void> AwaitInstanceFrom(ApiClient& client, const NamedSnapshotView& snaps
       next_detail = waited + kDetailPeriod;
       transfer = TransferOf(client, snapshot);
     }
-    TRY(stall.Check(waited, transfer.bytes, snapshot.size));
+    TRY(stall.Check(waited, transfer.bytes, snapshot.size + snapshot.base_size));
     if (stall.IsMoving(waited)) {
       progress.Show(instance.name, "copying a disk", transfer);
     } else {

@@ -123,6 +123,7 @@ Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
     Append(cleaned.instances, TRY(DeleteAllInstances(context, one)));
     Append(cleaned.networks, TRY(DeleteAllNetworks(context, caller, one, /*wait=*/true)).deleted);
     Append(cleaned.artifacts, TRY(DeleteAllArtifacts(context, one)));
+    TRY(context.store.lab_deadlines.RemoveAll(one));
     if (!request.with_namespace) continue;
     const auto done = context.store.namespaces.Delete(one);
     if (!done && done.error().code != Code::kConflict) return tl::unexpected(done.error());

@@ -14,4 +14,10 @@ Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Reque
                                                    const Instance& instance,
                                                    const SnapshotRequest& wanted);
 
+/// Returns the complete unnamed snapshots of `owner`, or of all, as if they were named. `named`
+/// tells their places, and the instances that have no row any more.
+Result<std::vector<NamedSnapshot>> UnnamedSnapshots(Context& context,
+                                                    const std::optional<NamespaceId>& owner,
+                                                    const std::vector<NamedSnapshot>& named);
+
 }  // namespace sf::control

@@ -27,10 +27,15 @@ Result<std::optional<DiskSource>> ReachableSource(Context& context, const BlobId
 
 Result<DiskSource> SourceOfPart(Context& context, const NamedSnapshot& snapshot,
                                 const std::string& device) {
-  const auto part = snapshot.parts.find(device);
-  if (part != snapshot.parts.end()) {
-    if (auto source = TRY(ReachableSource(context, part->second.uuid))) return *std::move(source);
+  std::optional<DiskSource> source;
+  if (snapshot.parts.contains(device))
+    source = TRY(ReachableSource(context, snapshot.parts.at(device).uuid));
+  if (source && snapshot.bases.contains(device)) {
+    const BlobId difference = source->blob;
+    source = TRY(ReachableSource(context, snapshot.bases.at(device).uuid));
+    if (source) source->difference = difference;
   }
+  if (source) return *std::move(source);
   return InField("snapshot", Fail(Code::kConflict, "no available node has {} of snapshot {}",
                                   device, snapshot.name));
 }
@@ -104,6 +109,7 @@ Instance AsEarlierGuest(const Context& context, const Instance& now, const Insta
   wanted.spec.lifetime_s = LifetimeOf(now);
   wanted.metadata = now.metadata;
   wanted.leased = now.leased;
+  wanted.snapshots = now.snapshots;
   return wanted;
 }
 

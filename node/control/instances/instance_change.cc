@@ -18,6 +18,7 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
+#include "node/control/instances/scheduled_snapshots.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
@@ -109,6 +110,8 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   TRY(ChangeMetadata(store, store::kInstanceMetadata, is.uuid.value, is.metadata, wanted.metadata));
   if (HasNewLifetime(differences)) TRY(store.instances.DeleteAfter(is.uuid, LifetimeOf(wanted)));
   TRY(store.instances.RecordRequest(is, wanted));
+  if (std::ranges::count(differences, "snapshots", &Difference::field) > 0)
+    TRY(store.snapshot_schedules.Set(is.uuid, wanted.snapshots));
   context.wake(is.node);
   WakeHolder(context);
   return {};
@@ -116,6 +119,7 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
 
 Result<ChangeView> ChangeTo(Context& context, const Request& request, const Instance& instance,
                             Instance wanted) {
+  TRY(TakeScheduleFrom(request.body, instance.snapshots, wanted));
   TRY(FitToArchitecture(context.architecture, wanted));
   TRY(FindNetworks(context, wanted.spec));
   TRY(CheckNetworksStay(context, wanted.spec));
@@ -226,6 +230,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
       TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));
   wanted.spec.interfaces = is.spec.interfaces;
   wanted.spec.lifetime_s = LifetimeOf(instance);
+  wanted.snapshots = instance.snapshots;
   TRY(CheckMayBeRebuilt(instance));
   if (auto found = ResolveBases(context, request, wanted, succession); !found) {
     const auto snapshot = FindNamedSnapshot(context, instance, TextAt(request.body, "image"));

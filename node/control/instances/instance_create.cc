@@ -11,6 +11,7 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/password.h"
+#include "node/control/instances/scheduled_snapshots.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/control/networks/ways_in.h"
@@ -41,6 +42,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
   TRY(CheckNewValues(Instance(), parsed));
+  TRY(TakeScheduleFrom(request.body, std::nullopt, parsed));
   // Only the original's long request may omit the ports, or repeat a name, as its clients do.
   const bool is_short = !TextAt(request.body, "image").empty();
   if (is_short) TRY(CheckNamesPorts(parsed.spec.interfaces));

@@ -105,9 +105,11 @@ Result<void> CheckIsGone(Context& context, const Instance& then, const InstanceS
     return {};
   return Because(
       Reason::kNameInUse,
-      InField("name", Fail(Code::kConflict,
-                           "another instance is now named {}; choose a new name (sf: --as NAME)",
-                           spec.name)));
+      InField(
+          "name",
+          Fail(Code::kConflict,
+               "another instance is now named {}; delete it, or choose a new name (sf: --as NAME)",
+               spec.name)));
 }
 
 Result<void> AddSshKeys(const std::string& keys, InstanceSpec& spec) {

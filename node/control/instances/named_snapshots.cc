@@ -13,6 +13,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/control/instances/architecture_fit.h"
+#include "node/control/instances/disk_snapshots.h"
 #include "node/control/instances/instance_create.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
@@ -32,8 +33,9 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* 
   view.state = FromName<SnapshotState>(snapshot.state).value_or(SnapshotState::kError);
   if (!snapshot.error_message.empty()) view.error_message = snapshot.error_message;
   view.created_at = snapshot.created_at;
-  view.has_run_since = now == nullptr || MayRun(then) || MayRun(*now) || now->uuid != then.uuid ||
-                       now->power_ons != then.power_ons;
+  view.has_run_since = now == nullptr || snapshot.HasRunSince(*now);
+  view.is_scheduled = snapshot.is_scheduled;
+  view.is_in_series = snapshot.series != Series::kNone;
   view.instance_name = (now != nullptr ? *now : then).spec.name;
   view.name_space = then.spec.name_space.value;
   if (now != nullptr && !IsEnding(now->state)) view.current_instance_uuid = now->uuid.value;
@@ -47,6 +49,7 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* 
     view.size += blob.size;
     if (blob.is_missing) view.error_message = kMissingFile;
   }
+  for (const auto& [device, blob] : snapshot.bases) view.base_size += blob.size;
   for (const InstanceDisk& disk : then.disks) {
     const auto part = snapshot.parts.find(disk.device);
     if (part != snapshot.parts.end())
@@ -91,6 +94,19 @@ InstancesByLineage MatchName(const Caller& caller, const std::string& name,
   return matches;
 }
 
+/// Does MatchName() as if only the instances with a snapshot `having` had ever existed.
+InstancesByLineage MatchNameHaving(const Caller& caller, const std::string& name,
+                                   const std::string& having, InstancesByLineage living,
+                                   std::vector<NamedSnapshot> snapshots) {
+  std::erase_if(snapshots, [&having](const NamedSnapshot& one) { return one.name != having; });
+  std::erase_if(living, [&snapshots](const auto& one) {
+    return std::ranges::none_of(snapshots, [&one](const NamedSnapshot& snapshot) {
+      return LineageOf(snapshot.instance) == one.first;
+    });
+  });
+  return MatchName(caller, name, living, snapshots);
+}
+
 Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::string& ref) {
   if (matches.size() == 1) return matches.begin()->first;
   if (matches.empty()) {
@@ -112,6 +128,28 @@ Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::str
 
 }  // namespace
 
+Result<std::vector<std::string>> DevicesOfSnapshot(const Instance& instance) {
+  const InstanceSpec& spec = instance.spec;
+  std::vector<std::string> devices;
+  for (const InstanceDisk& disk : instance.disks) {
+    if (disk.type != "cdrom") devices.push_back(disk.device);
+  }
+  if (devices.empty()) return Fail(Code::kConflict, "{} has only CDs, and no disk", spec.name);
+  if (AsGiven(spec.architecture, spec).uefi) devices.emplace_back(kNvramDevice);
+  if (spec.windows && !MayRun(instance)) devices.emplace_back(kTpmDevice);
+  return devices;
+}
+
+Result<void> RequestNamedSnapshot(Context& context, const Instance& instance,
+                                  const std::string& name, Series series) {
+  const std::string origin = fmt::format("snapshot {} of {}, {:%Y-%m-%d}", name, instance.spec.name,
+                                         fmt::gmtime(std::time(nullptr)));
+  TRY(context.store.named_snapshots.Request(instance, name, TRY(DevicesOfSnapshot(instance)),
+                                            origin, series));
+  context.wake(instance.node);
+  return {};
+}
+
 Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& request,
                                             const Instance& instance,
                                             const NamedSnapshotCreate& asked) {
@@ -121,19 +159,8 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
                       "with a letter or a digit");
   }
   TRY(CheckIsCreated(instance));
+  TRY(RequestNamedSnapshot(context, instance, asked.name, Series::kNone));
   const InstanceSpec& spec = instance.spec;
-  std::vector<std::string> devices;
-  for (const InstanceDisk& disk : instance.disks) {
-    if (disk.type != "cdrom") devices.push_back(disk.device);
-  }
-  if (devices.empty()) return Fail(Code::kConflict, "{} has only CDs, and no disk", spec.name);
-  if (AsGiven(spec.architecture, spec).uefi) devices.emplace_back(kNvramDevice);
-  if (spec.windows && !MayRun(instance)) devices.emplace_back(kTpmDevice);
-
-  const std::string origin = fmt::format("snapshot {} of {}, {:%Y-%m-%d}", asked.name, spec.name,
-                                         fmt::gmtime(std::time(nullptr)));
-  TRY(context.store.named_snapshots.Request(instance, asked.name, devices, origin));
-  context.wake(instance.node);
   if (spec.windows && MayRun(instance)) {
     request.warnings.push_back(
         fmt::format("the snapshot does not include the TPM, because {} is running; stop it first "
@@ -155,25 +182,33 @@ Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
 
 Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(
     Context& context, const Caller& caller, const std::vector<std::optional<NamespaceId>>& owners,
-    const std::optional<std::string>& instance) {
+    const NamedSnapshotQuery& query) {
   std::vector<NamedSnapshot> snapshots;
   InstancesByLineage living;
   for (const std::optional<NamespaceId>& owner : owners) {
-    std::ranges::move(TRY(context.store.named_snapshots.Select({.name_space = owner})),
-                      std::back_inserter(snapshots));
+    auto named = TRY(context.store.named_snapshots.Select({.name_space = owner}));
+    if (query.unnamed)
+      std::ranges::move(TRY(UnnamedSnapshots(context, owner, named)),
+                        std::back_inserter(snapshots));
+    std::ranges::move(named, std::back_inserter(snapshots));
     for (const Instance& one : TRY(context.store.instances.List({.name_space = owner}))) {
       if (!IsEnding(one.state)) living[LineageOf(one)] = one;
     }
   }
-  if (owners.size() > 1) std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::created_at);
-  if (instance) {
-    const std::string ref = WithoutBlankEnd(*instance);
-    const InstancesByLineage matches =
-        IsUuid(ref) ? TRY(MatchUuid(context, InstanceId(ref), owners, snapshots))
-                    : MatchName(caller, ref, living, snapshots);
+  std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::created_at);
+  if (query.instance) {
+    const std::string ref = WithoutBlankEnd(*query.instance);
+    InstancesByLineage matches;
+    if (IsUuid(ref)) {
+      matches = TRY(MatchUuid(context, InstanceId(ref), owners, snapshots));
+    } else {
+      if (query.having) matches = MatchNameHaving(caller, ref, *query.having, living, snapshots);
+      if (matches.empty()) matches = MatchName(caller, ref, living, snapshots);
+    }
     const InstanceId lineage = TRY(OnlyLineage(matches, ref));
     std::erase_if(snapshots,
                   [&](const NamedSnapshot& one) { return LineageOf(one.instance) != lineage; });
+    std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::position);
   }
   std::vector<NamedSnapshotView> views;
   views.reserve(snapshots.size());
@@ -249,15 +284,10 @@ Result<void> WarnIfNamedSnapshot(Context& context, const Request& request, const
   return {};
 }
 
-Result<void> DeleteNamedSnapshot(Context& context, const Instance& instance,
-                                 const std::string& name) {
-  const ArtifactId artifact = TRY(FindNamedSnapshot(context, instance, name)).artifact;
-  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
-    TRY(within.store.artifacts.Delete(artifact));
-    return within.store.events.Add({.object_type = "instance",
-                                    .object = instance.uuid.value,
-                                    .message = fmt::format("snapshot {} deleted", name)});
-  });
+Result<SnapshotDeletionView> DeleteNamedSnapshot(Context& context, const NamedSnapshot& snapshot) {
+  const Instance now =
+      TRY(FindCurrentInstance(context, snapshot.instance)).value_or(snapshot.instance);
+  return SnapshotDeletionView{TRY(context.store.named_snapshots.Delete(snapshot, now.uuid))};
 }
 
 }  // namespace sf::control

@@ -11,6 +11,12 @@
 
 namespace sf::control {
 
+/// Returns the parts that a snapshot of `instance` would have now. kConflict if it has no disk.
+Result<std::vector<std::string>> DevicesOfSnapshot(const Instance& instance);
+
+Result<void> RequestNamedSnapshot(Context& context, const Instance& instance,
+                                  const std::string& name, Series series);
+
 /// Asks the node of `instance` for a snapshot of all disks. Call it on that node: if the node is
 /// away, the call must fail, because a snapshot that is taken later would be too late.
 Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& request,
@@ -21,12 +27,12 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
 Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
                                                           const Instance& instance);
 
-/// Returns those of `owners`, the oldest first. An unset owner means all. `instance` is a UUID or a
-/// name. The name of a living instance hides deleted ones. kInvalid lists the UUIDs if it still has
-/// several meanings.
+/// Returns those of `owners`, the oldest first. An unset owner means all. The query's `instance` is
+/// a UUID or a name. The name of a living instance hides deleted ones. kInvalid lists the UUIDs if
+/// it still has several meanings.
 Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(
     Context& context, const Caller& caller, const std::vector<std::optional<NamespaceId>>& owners,
-    const std::optional<std::string>& instance);
+    const NamedSnapshotQuery& query);
 
 /// Finds a snapshot by the UUID of its artifact. It has the secrets of its instance, so neither
 /// trust nor sharing gives access.
@@ -51,7 +57,6 @@ Result<void> WarnIfNamedSnapshot(Context& context, const Request& request, const
                                  const std::string& image);
 
 /// Instances that were restored from it keep their disks.
-Result<void> DeleteNamedSnapshot(Context& context, const Instance& instance,
-                                 const std::string& name);
+Result<SnapshotDeletionView> DeleteNamedSnapshot(Context& context, const NamedSnapshot& snapshot);
 
 }  // namespace sf::control

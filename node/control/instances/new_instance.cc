@@ -24,6 +24,7 @@ Instance RowFor(const NewInstance& request) {
   row.disk_gb = request.wanted.disk_gb;
   row.metadata = request.wanted.metadata;
   row.leased = request.wanted.leased;
+  row.snapshots = request.wanted.snapshots;
   row.member = request.wanted.member;
   row.power_wanted = request.wanted.power_wanted;
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "node/base/json_text.h"
 #include "node/store/metadata.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"

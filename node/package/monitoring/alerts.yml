@@ -387,6 +387,15 @@ groups:
           description: "`journalctl -u sf-node` on that node shows why the daily backup failed."
           row: "the database loses its data"
 
+      - alert: ShakenFistSnapshotsLate
+        expr: max(shakenfist_condition{name="SnapshotsLate"}) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "scheduled snapshots are a whole period late"
+          description: "`sf status` names the instances and the causes, such as a full quota or disk."
+          row: "scheduled snapshots fail"
+
       - alert: ShakenFistBackupLate
         expr: max(shakenfist_condition{name="BackupLate"}) == 1
         for: 1h

@@ -135,6 +135,16 @@ Result<images::BlobFile> BlobShelf::Bring(const Blob& blob, const std::stop_toke
   return file;
 }
 
+Result<std::filesystem::path> BlobShelf::BringForBuild(const BlobId& id, const std::string& what,
+                                                       Reread reread) {
+  const auto found = TRY(store_.blobs.List({.uuid = id}));
+  if (found.empty() || !found[0].blob.stored) return Fail(Code::kNotFound, "{} not found", what);
+  const auto file = Bring(found[0].blob, {}, reread);
+  if (file) return file->path;
+  const bool later = file.error().code == Code::kNotReady;
+  return Fail(later ? Code::kUnavailable : file.error().code, "{}: {}", what, file.error().message);
+}
+
 Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token& stop) {
   const auto bytes = static_cast<std::uint64_t>(blob.size);
   TRY(EnsureRoom(bytes));

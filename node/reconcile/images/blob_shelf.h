@@ -73,6 +73,10 @@ class BlobShelf {
   Result<images::BlobFile> Bring(const Blob& blob, const std::stop_token& stop,
                                  Reread reread = Reread::kYes);
 
+  /// Bring() for the build of an instance, which kUnavailable repeats. Errors call the blob `what`.
+  Result<std::filesystem::path> BringForBuild(const BlobId& id, const std::string& what,
+                                              Reread reread = Reread::kYes);
+
   /// Rereads a blob or an image, and returns whether it is good. If not, it no longer counts.
   Result<bool> Verify(const std::filesystem::path& file, const std::stop_token& stop);
   /// Returns false if they were asked recently.

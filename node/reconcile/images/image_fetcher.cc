@@ -293,7 +293,9 @@ Result<bool> ImageFetcher::VerifyRestore(const Instance& instance, const std::st
     TRY(FetchBlob(disk.url, image, Reread::kYes, stop));
     if (!cache_.Find(image)) return false;
   }
-  for (const BlobId& id : {files.nvram, files.tpm}) {
+  std::vector<BlobId> others = {files.nvram, files.tpm};
+  for (const DiskSource& disk : files.disks) others.push_back(disk.difference);
+  for (const BlobId& id : others) {
     if (id.empty()) continue;
     for (const StoredBlob& stored : TRY(store_.blobs.List({.uuid = id}))) {
       const auto file = shelf_.Bring(stored.blob, stop);

@@ -17,6 +17,8 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/pause.h"
+#include "node/reconcile/images/difference_plan.h"
+#include "node/store/nodes/upgrade.h"
 
 namespace sf::reconcile {
 namespace {
@@ -134,8 +136,18 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
   if (runs != running)
     return Fail(Code::kNotReady,
                 "instance {} was started or stopped meanwhile; the snapshot will be retried", id);
-  TRY(steps.Run("bases", [&] { return FindBases(copies, running); }));
-  const std::uint64_t total_bytes = TRY(steps.Run("room", [&] { return CheckRoom(copies); }));
+  const bool is_named = copies.front().snapshot.is_named;
+  CheckpointRecord checkpoint;
+  TRY(steps.Run("bases", [&]() -> Result<void> {
+    if (is_named && running) checkpoint = TRY(ChooseCheckpoint(instance, copies));
+    return FindBases(copies, running);
+  }));
+  std::uint64_t total_bytes = 0;
+  TRY(steps.Run("room", [&]() -> Result<void> {
+    total_bytes = TRY(Measure(copies));
+    if (is_named) TRY(CheckQuota(instance, copies, total_bytes));
+    return CheckRoom(total_bytes);
+  }));
   TRY(steps.Run("claim", [&] { return store_.snapshots.Claim(id); }));
   if (!flushed && flushed.error().code != Code::kNotReady) {
     (void)store_.events.Add(
@@ -143,15 +155,51 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
          .object = id.value,
          .message = "the snapshot may lack the last writes: " + flushed.error().message});
   }
+  // The record returns only after a success, so any failure from here on leads to a full copy.
+  const compute::InstanceFiles files(settings_.instances_folder, id);
+  if (is_named) TRY(ForgetCheckpoint(files));
   TRY(steps.Run("copy", [&]() -> Result<void> {
     for (const Copy& copy : copies) Remove(copy.file);
-    return running ? CopyRunning(id, copies, stop) : CopyStopped(id, copies, total_bytes, stop);
+    return running ? CopyRunning(id, copies, checkpoint, stop)
+                   : CopyStopped(id, copies, total_bytes, stop);
   }));
-  return steps.Run("keep", [&]() -> Result<void> {
-    if (copies.front().snapshot.is_named) return KeepNamed(instance, copies, steps, stop);
+  TRY(steps.Run("keep", [&]() -> Result<void> {
+    if (is_named) return KeepNamed(instance, copies, steps, stop);
     for (const Copy& copy : copies) TRY(Keep(instance, copy, steps, stop));
     return {};
-  });
+  }));
+  if (!checkpoint.name.empty())
+    log::IfFailed("recording a checkpoint", RecordCheckpoint(files, checkpoint));
+  return {};
+}
+
+Result<CheckpointRecord> SnapshotTaker::ChooseCheckpoint(const Instance& instance,
+                                                         std::vector<Copy>& copies) {
+  CheckpointRecord fresh;
+  std::vector<std::string> devices;
+  for (const Copy& copy : copies) {
+    if (!copy.snapshot.is_disk()) continue;
+    if (devices.empty()) fresh.name = copy.snapshot.blob.value;
+    devices.push_back(copy.snapshot.device);
+  }
+  const auto last = ReadCheckpoint({settings_.instances_folder, instance.uuid});
+  if (!last) return fresh;
+  const auto snapshots = TRY(store_.named_snapshots.List(instance));
+  const auto plan = [&]() -> Result<Differences> {
+    TRY(store_.database.Transaction<void>(store::CheckAllUpgraded));
+    return PlanDifferences(instance.uuid, devices, *last, snapshots, blobs_, hypervisor_);
+  }();
+  if (!plan) {
+    log::Info("a snapshot is a full copy instance={} reason={}", instance.uuid,
+              plan.error().message);
+    return fresh;
+  }
+  for (Copy& copy : copies) {
+    if (!copy.snapshot.is_disk()) continue;
+    copy.base = plan->at(copy.snapshot.device).base;
+    copy.changed_bytes = plan->at(copy.snapshot.device).bytes;
+  }
+  return CheckpointRecord{last->name, last->differences + 1};
 }
 
 // libvirt makes thin copies of several running disks at different moments, so these are complete.
@@ -162,22 +210,38 @@ Result<void> SnapshotTaker::FindBases(std::vector<Copy>& copies, bool running) {
     const auto image = TRY(images::ReadBackingFile(copy.disk));
     if (!image) continue;
     const Blob base = TRY(shelf_.StoreImage(image->stem()));
+    // The owner of a thin snapshot may read all files below it, but a difference may be shared.
+    if (base.is_difference) continue;
     if (TRY(store_.blobs.BasesOf(base.uuid)).size() < kMostBases) copy.base = base.uuid;
   }
   return {};
 }
 
-Result<std::uint64_t> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
+Result<std::uint64_t> SnapshotTaker::Measure(const std::vector<Copy>& copies) {
   std::uint64_t needed = 0;
   for (const Copy& copy : copies) {
-    if (!copy.snapshot.is_disk()) continue;
-    needed += copy.base.empty() ? TRY(images::QemuImgMeasure(copy.disk))
-                                : TRY(TRY(File::OpenForReading(copy.disk)).Size());
+    if (copy.changed_bytes) {
+      needed += *copy.changed_bytes;
+    } else if (copy.snapshot.is_disk()) {
+      needed += copy.base.empty() ? TRY(images::QemuImgMeasure(copy.disk))
+                                  : TRY(TRY(File::OpenForReading(copy.disk)).Size());
+    }
   }
+  return needed;
+}
+
+Result<void> SnapshotTaker::CheckQuota(const Instance& instance, const std::vector<Copy>& copies,
+                                       std::uint64_t bytes) const {
+  std::vector<BlobId> bases(copies.size());
+  std::ranges::transform(copies, bases.begin(), &Copy::base);
+  return store_.named_snapshots.CheckFits(instance, static_cast<std::int64_t>(bytes), bases);
+}
+
+Result<void> SnapshotTaker::CheckRoom(std::uint64_t needed) const {
   (void)shelf_.MakeRoom(needed);  // An error there is not one here, if there is room.
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.instances_folder)).free_bytes;
   const std::uint64_t kept = shelf_.KeptFree();
-  if (free >= needed + kept) return needed;
+  if (free >= needed + kept) return {};
   return Fail(Code::kNoCapacity,
               "not enough disk space: {} bytes are needed, but node {} has {} free, of which {} "
               "are reserved",
@@ -215,6 +279,7 @@ Result<void> SnapshotTaker::CopyStoppedDisk(const Copy& copy, const std::stop_to
 }
 
 Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<Copy>& copies,
+                                        const CheckpointRecord& checkpoint,
                                         const std::stop_token& stop) {
   // A call without an answer may still take effect. Follow() finds out whether it did.
   const auto unless_refused = [](const Result<void>& begun) -> Result<void> {
@@ -222,7 +287,7 @@ Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<
     log::Warn("a snapshot waits for libvirt error={}", begun.error().message);
     return {};
   };
-  if (const Copy& thin = copies.front(); !thin.base.empty()) {
+  if (const Copy& thin = copies.front(); thin.snapshot.thin && !thin.base.empty()) {
     TRY(unless_refused(hypervisor_.BeginThinCopy(id, thin.snapshot.device, thin.file)));
     return Follow(id, stop);
   }
@@ -230,8 +295,15 @@ Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<
   for (const Copy& copy : copies) {
     if (copy.snapshot.is_disk()) disks.push_back({copy.snapshot.device, copy.file.string()});
   }
+  const std::string since = checkpoint.differences > 0 ? checkpoint.name : "";
+  std::string new_checkpoint;
+  if (!checkpoint.name.empty() && since.empty()) {
+    log::IfFailed("removing old checkpoints", hypervisor_.RemoveCheckpoints(id));
+    new_checkpoint = compute::CheckpointXml(disks, checkpoint.name);
+  }
   if (!disks.empty()) {
-    TRY(unless_refused(hypervisor_.BeginCopy(id, TRY(compute::CopyXml(disks, templates_)))));
+    const std::string xml = TRY(compute::CopyXml(disks, templates_, since));
+    TRY(unless_refused(hypervisor_.BeginCopy(id, xml, new_checkpoint)));
   }
   // The firmware seldom writes to this file, so its state is practically that of the
   // disks' moment.
@@ -276,6 +348,7 @@ Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
   blob.uuid = copy.snapshot.blob;
   blob.fetched_at = images::UnixNow();
   blob.depends_on = copy.base;
+  blob.is_difference = copy.changed_bytes.has_value();
   blob.flushed = copy.snapshot.flushed;
   if (!copy.snapshot.is_disk()) return blob;
   std::uint64_t bytes = 0;

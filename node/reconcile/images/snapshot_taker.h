@@ -13,6 +13,7 @@
 #include "node/base/metrics.h"
 #include "node/model/snapshot.h"
 #include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/instances/checkpoint_record.h"
 #include "node/reconcile/instances/instance_builder.h"
 #include "node/reconcile/steps.h"
 #include "node/store/store.h"
@@ -24,7 +25,8 @@ namespace sf::reconcile {
 /// blobs, and publishes them. If the guest runs, its agent flushes its file systems, and libvirt
 /// copies all disks as of one moment, while it runs on. Otherwise, qemu-img copies them.
 ///
-/// A copy is complete in itself, or thin: then it has only what the disk has besides its image,
+/// A named snapshot of a running guest is a difference to the last full one, if PlanDifferences()
+/// has no doubt. An unnamed one may be thin: then it has only what the disk has besides its image,
 /// which the cluster then stores, too. A failed copy leaves nothing. After a crash, the node does
 /// not begin a copy again, because its moment has passed.
 ///
@@ -61,22 +63,28 @@ class SnapshotTaker {
   struct Copy {
     Snapshot snapshot;
     std::filesystem::path disk;
-    std::filesystem::path file;  ///< of the copy
-    BlobId base = {};            ///< what a thin copy adds to
+    std::filesystem::path file;                       ///< of the copy
+    BlobId base = {};                                 ///< what a thin copy or a difference adds to
+    std::optional<std::uint64_t> changed_bytes = {};  ///< Only a difference has them.
   };
 
   Result<void> TakeAll(const Instance& instance, std::vector<Copy> copies, bool running,
                        Steps& steps, const std::stop_token& stop);
   Result<void> FindBases(std::vector<Copy>& copies, bool running);
+  /// Makes the `copies` differences if that is safe. Returns the checkpoint as it is after them.
+  Result<CheckpointRecord> ChooseCheckpoint(const Instance& instance, std::vector<Copy>& copies);
+  Result<void> CheckQuota(const Instance& instance, const std::vector<Copy>& copies,
+                          std::uint64_t bytes) const;
   std::vector<Copy> CopiesOf(const Instance& instance,
                              const std::vector<Snapshot>& snapshots) const;
-  /// Returns the bytes that the copies need.
-  Result<std::uint64_t> CheckRoom(const std::vector<Copy>& copies) const;
+  /// Returns the bytes that the copies need at most.
+  static Result<std::uint64_t> Measure(const std::vector<Copy>& copies);
+  Result<void> CheckRoom(std::uint64_t needed) const;
   static Result<void> CopyStoppedDisk(const Copy& copy, const std::stop_token& stop);
   Result<void> CopyStopped(const InstanceId& id, const std::vector<Copy>& copies,
                            std::uint64_t total_bytes, const std::stop_token& stop);
   Result<void> CopyRunning(const InstanceId& id, const std::vector<Copy>& copies,
-                           const std::stop_token& stop);
+                           const CheckpointRecord& checkpoint, const std::stop_token& stop);
   Result<void> Follow(const InstanceId& id, const std::stop_token& stop);
   /// Examines the copy. The blob lacks what its file says.
   static Result<Blob> Describe(const Copy& copy);

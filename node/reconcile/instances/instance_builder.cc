@@ -14,6 +14,7 @@
 #include "images/image_file.h"
 #include "images/image_ref.h"
 #include "images/qcow2.h"
+#include "images/qemu_img.h"
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
 #include "node/base/file.h"
@@ -24,6 +25,7 @@
 #include "node/model/machine.h"
 #include "node/model/network_advice.h"
 #include "node/protocols/tcp_port.h"
+#include "node/reconcile/instances/checkpoint_record.h"
 #include "node/reconcile/instances/nvram.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
@@ -49,6 +51,23 @@ Result<void> MakePrivate(const std::filesystem::path& file) {
   std::filesystem::permissions(file, std::filesystem::perms(0600), error);
   if (error) return Fail(Code::kInternal, "cannot protect {}: {}", file.string(), error.message());
   return {};
+}
+
+/// A copy of a difference is an overlay like any other. So a disk never has more than one file
+/// below it, and the base need not be rewritten.
+Result<void> CopyDifference(const std::filesystem::path& difference,
+                            const std::filesystem::path& base, std::uint64_t virtual_bytes,
+                            const std::filesystem::path& disk) {
+  std::filesystem::path part = disk;
+  part += ".part";
+  std::error_code error;
+  std::filesystem::copy_file(difference, part, std::filesystem::copy_options::overwrite_existing,
+                             error);
+  if (error) return Fail(Code::kInternal, "cannot write {}: {}", part.string(), error.message());
+  TRY(images::QemuImgName(part, base));
+  if (virtual_bytes > TRY(images::IdentifyThinCopy(part)))
+    TRY(images::QemuImgGrow(part, virtual_bytes));
+  return ReplaceFile(part, disk, Durability::kOrdinary);
 }
 
 /// Empty for a mesh without DNS and NAT.
@@ -155,7 +174,7 @@ Result<void> InstanceBuilder::MakeFiles(Instance& instance, const Images& images
   TRY(steps.Run("folder", [&] { return MakeFolder(files.folder(), Readable::kByAll); }));
   if (!runs) TRY(steps.Run("disks", [&] { return MakeDisks(instance, images); }));
   return steps.Run("nvram", [&]() -> Result<void> {
-    TRY(MakeTpmState(store_, shelf_, instance.spec, files.tpm_state()));
+    TRY(MakeTpmState(shelf_, instance.spec, files.tpm_state()));
     return MakeNvram(store_, shelf_, instance.spec, files.nvram());
   });
 }
@@ -276,8 +295,17 @@ Result<void> InstanceBuilder::MakeDisks(const Instance& instance, const Images& 
     const auto asked = static_cast<std::uint64_t>(instance.disks[i].size_gb) * kGigabyte;
     const auto spare = static_cast<std::uint64_t>(SpareGb(instance, i)) * kGigabyte;
     const std::uint64_t size = std::max(asked, image ? image->virtual_bytes + spare : 0);
-    TRY(images::WriteOverlay(files.Disk(i), size,
-                             image ? std::optional(image->path) : std::nullopt));
+    const BlobId difference =
+        instance.spec.restored ? instance.spec.restored->disks.at(i).difference : BlobId();
+    if (image && !difference.empty()) {
+      // The verification of the restore has just read it.
+      const auto file = TRY(shelf_.BringForBuild(
+          difference, "the snapshot of " + instance.disks[i].device, Reread::kNo));
+      TRY(CopyDifference(file, image->path, size, files.Disk(i)));
+    } else {
+      TRY(images::WriteOverlay(files.Disk(i), size,
+                               image ? std::optional(image->path) : std::nullopt));
+    }
     TRY(MakePrivate(files.Disk(i)));
   }
   return {};
@@ -324,6 +352,8 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
 Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& nics,
                                     Steps& steps) {
   TRY(compute::RestoreTpmState(instance.uuid, FilesOf(instance.uuid)));
+  log::IfFailed("dropping a checkpoint",
+                DropDoubtfulCheckpoint(FilesOf(instance.uuid), instance.disks.size()));
   // Another program on this host may use a port that is free in the database.
   for (int attempt = 1;; ++attempt) {
     TRY(steps.Run("ports", [&] { return AvoidTakenPorts(instance); }));

@@ -34,17 +34,6 @@ Result<BlobId> FindTemplate(store::Store& store, const InstanceSpec& spec) {
   return Fail(Code::kNotFound, "nvram_template {} not found", *spec.nvram_template);
 }
 
-/// Errors call the blob `what`.
-Result<std::filesystem::path> BringStored(store::Store& store, BlobShelf& shelf, const BlobId& blob,
-                                          const std::string& what) {
-  const auto found = TRY(store.blobs.List({.uuid = blob}));
-  if (found.empty() || !found[0].blob.stored) return Fail(Code::kNotFound, "{} not found", what);
-  const auto file = shelf.Bring(found[0].blob, {});
-  if (file) return file->path;
-  const bool later = file.error().code == Code::kNotReady;
-  return Fail(later ? Code::kUnavailable : file.error().code, "{}: {}", what, file.error().message);
-}
-
 }  // namespace
 
 Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
@@ -58,19 +47,18 @@ Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec
     what = "nvram_template " + *spec.nvram_template;
   }
   const std::size_t most = compute::PlatformOf(spec.architecture).most_nvram_bytes;
-  std::string bytes = TRY(ReadWhole(TRY(BringStored(store, shelf, blob, what)), most));
+  std::string bytes = TRY(ReadWhole(TRY(shelf.BringForBuild(blob, what)), most));
   bytes.resize(bytes.size() / kBlockBytes * kBlockBytes);
   if (bytes.empty())
     return Fail(Code::kInvalid, "{} is shorter than a block of {} bytes", what, kBlockBytes);
   return WriteWhole(to, bytes, Readable::kByOwner, Durability::kOrdinary);
 }
 
-Result<void> MakeTpmState(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
+Result<void> MakeTpmState(BlobShelf& shelf, const InstanceSpec& spec,
                           const std::filesystem::path& to) {
   if (!spec.restored || spec.restored->tpm.empty()) return {};
   const BlobId& blob = spec.restored->tpm;
-  std::string bytes =
-      TRY(ReadWhole(TRY(BringStored(store, shelf, blob, "the snapshot of the TPM"))));
+  std::string bytes = TRY(ReadWhole(TRY(shelf.BringForBuild(blob, "the snapshot of the TPM"))));
   // Each part of a snapshot ends with its UUID.
   if (bytes.ends_with(blob.value)) bytes.resize(bytes.size() - blob.value.size());
   return WriteWhole(to, bytes, Readable::kByOwner, Durability::kOrdinary);

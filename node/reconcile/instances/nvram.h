@@ -18,7 +18,7 @@ Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec
                        const std::filesystem::path& to);
 
 /// Creates `to` from the state of the TPM in its snapshot, if there is one.
-Result<void> MakeTpmState(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
+Result<void> MakeTpmState(BlobShelf& shelf, const InstanceSpec& spec,
                           const std::filesystem::path& to);
 
 }  // namespace sf::reconcile

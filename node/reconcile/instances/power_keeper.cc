@@ -8,6 +8,7 @@
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
 #include "node/base/test_point.h"
+#include "node/reconcile/instances/checkpoint_record.h"
 
 namespace sf::reconcile {
 
@@ -111,6 +112,7 @@ Result<void> PowerKeeper::RecordRequest(const Instance& instance, PowerRequest r
   const InstanceId& id = instance.uuid;
   store::InstanceStore& instances = options_.store.instances;
   const ActualDomain domain = ToActualDomain(TRY(options_.hypervisor.State(id)));
+  NoteIfJustStopped(instance, domain);
   // libvirt does not notice a pause of a guest that is stalled already.
   if (request == kPause && domain.is_stalled) TRY(instances.WantPause(id));
   if (AsksGuest(request) || request == kPowerOff || request == kReset) {
@@ -209,10 +211,10 @@ Result<void> PowerKeeper::CarryOut(PowerAction action, Instance& row, const Powe
     case PowerAction::kStart: return Restart(row, facts);
     case PowerAction::kPowerOff:
       TRY(Send(id, PowerRequest::kPowerOff));
-      TRY(RecordPower(id));
+      TRY(RecordPower(row));
       return AddEvent(id, "instance switched off, as had been asked for");
-    case PowerAction::kResume: return Resume(id);
-    case PowerAction::kRecord: return RecordPower(id);
+    case PowerAction::kResume: return Resume(row);
+    case PowerAction::kRecord: return RecordPower(row);
     case PowerAction::kBeginTimedStop:
       TRY(AddEvent(id, "instance asked to shut down, because its stop time has come"));
       pending_.Begin(id, PowerRequest::kShutDown, row.stop_at);
@@ -277,7 +279,8 @@ Result<void> PowerKeeper::OnFailedRestart(const Instance& row, bool has_domain,
                       error.message));
 }
 
-Result<void> PowerKeeper::Resume(const InstanceId& id) {
+Result<void> PowerKeeper::Resume(const Instance& row) {
+  const InstanceId& id = row.uuid;
   constexpr std::uint64_t kMinFreeBytes = 64 << 20;
   BackOff(id);
   TRY(options_.store.instances.RecordObstacle(
@@ -288,7 +291,7 @@ Result<void> PowerKeeper::Resume(const InstanceId& id) {
   (void)options_.shelf.MakeRoom();  // Its error does not matter if there is enough space.
   if (TRY(compute::ReadDiskSpace(FilesOf(id).folder())).free_bytes < kMinFreeBytes) return {};
   TRY(Send(id, PowerRequest::kUnpause));
-  TRY(RecordPower(id));
+  TRY(RecordPower(row));
   return AddEvent(id, "instance resumed, because its node has room again");
 }
 
@@ -330,9 +333,15 @@ Result<std::optional<ActualDomain>> PowerKeeper::FindDomain(const InstanceId& id
   return tl::unexpected(state.error());
 }
 
-Result<void> PowerKeeper::RecordPower(const InstanceId& id) {
-  const ActualDomain domain = ToActualDomain(TRY(options_.hypervisor.State(id)));
-  return options_.store.instances.RecordPower(id, domain.power, domain.off_on_purpose);
+Result<void> PowerKeeper::RecordPower(const Instance& row) {
+  const ActualDomain domain = ToActualDomain(TRY(options_.hypervisor.State(row.uuid)));
+  NoteIfJustStopped(row, domain);
+  return options_.store.instances.RecordPower(row.uuid, domain.power, domain.off_on_purpose);
+}
+
+void PowerKeeper::NoteIfJustStopped(const Instance& row, const ActualDomain& domain) const {
+  if (domain.off_on_purpose && row.power_state != PowerState::kOff)
+    NoteCleanStop(FilesOf(row.uuid), row.disks.size());
 }
 
 // The owner's next read must not show the old boot as complete.

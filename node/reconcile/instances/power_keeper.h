@@ -86,7 +86,7 @@ class PowerKeeper {
   Result<void> CarryOut(PowerAction action, Instance& row, const PowerFacts& facts);
   Result<void> Restart(Instance& row, const PowerFacts& facts);
   Result<void> OnFailedRestart(const Instance& row, bool has_domain, const Error& error);
-  Result<void> Resume(const InstanceId& id);
+  Result<void> Resume(const Instance& row);
   Result<void> PressButton(const InstanceId& id, const PowerFacts& facts);
   Result<void> GiveUp(const InstanceId& id, PowerRequest request);
   /// After an attempt to start or resume an instance, the next one waits for a while.
@@ -95,7 +95,8 @@ class PowerKeeper {
 
   /// It is unset if libvirt has no such domain.
   Result<std::optional<ActualDomain>> FindDomain(const InstanceId& id) const;
-  Result<void> RecordPower(const InstanceId& id);
+  Result<void> RecordPower(const Instance& row);
+  void NoteIfJustStopped(const Instance& row, const ActualDomain& domain) const;
   Result<void> EndBoot(const InstanceId& id, BootState next);
   void MarkConsoleStart(const InstanceId& id) const;
   Result<void> AddEvent(const InstanceId& id, std::string message);

@@ -55,15 +55,23 @@ Result<std::string> ListUsers(Session& session, const NamespaceId& name,
   return all + (rows.size() > kShown ? ", ..." : "");
 }
 
-// A file counts once, however many nodes have a copy. A cached image counts only if it has a name,
-// because then no node may evict it.
-Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
+// A file counts once, however many nodes have a copy, and however many differences add to it. A
+// cached image counts only if it has a name, because then no node may evict it.
+constexpr std::string_view kSelectCountedFiles =
+    "SELECT DISTINCT b.uuid, b.size FROM artifacts a"
+    " JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN blobs b ON b.uuid = v.blob_uuid"
+    " WHERE a.namespace = ? AND a.live = 1"
+    " AND (a.source_url LIKE 'sf://%' OR (b.stored AND a.fetched_bytes = 0))"
+    " UNION SELECT b.uuid, b.size FROM artifacts a"
+    " STRAIGHT_JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
+    " STRAIGHT_JOIN blobs d ON d.uuid = v.blob_uuid AND d.is_difference"
+    " STRAIGHT_JOIN blob_bases t ON t.blob_uuid = d.uuid"
+    " STRAIGHT_JOIN blobs b ON b.uuid = t.base_uuid WHERE a.namespace = ? AND a.live = 1";
+
+Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name,
+                                std::int64_t file_bytes = 0) {
   static const std::string sql = fmt::format(
-      "SELECT{0}, COUNT(*),"
-      " (SELECT COALESCE(SUM(size), 0) FROM blobs WHERE uuid IN (SELECT b.uuid FROM artifacts a"
-      " JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN blobs b ON b.uuid = v.blob_uuid"
-      " WHERE a.namespace = ? AND a.live = 1"
-      " AND (a.source_url LIKE 'sf://%' OR (b.stored AND a.fetched_bytes = 0))))"
+      "SELECT{0}, COUNT(*), (SELECT COALESCE(SUM(size), 0) FROM ({3}) files)"
       " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for = ?),"
       // A deleted member of a group keeps its interfaces for its successor.
       " (SELECT COUNT(*) FROM instances o FORCE INDEX (by_owner)"
@@ -76,12 +84,12 @@ Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
       "for_jobs),"
       " COALESCE(SUM(JSON_LENGTH(i.devices)), 0),"
       " (SELECT COUNT(*) FROM {1}i.state = 'error' AND NOT {2}) FROM {1}{2}",
-      RoomTaken("0"), kInstances, kTakesRoom);
-  const Row row = TRY(session.Query(sql, name, name, name, name, name, name, name)).at(0);
+      RoomTaken("0"), kInstances, kTakesRoom, kSelectCountedFiles);
+  const Row row = TRY(session.Query(sql, name, name, name, name, name, name, name, name)).at(0);
   const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
   return Limits{{"cpus", row.Integer(0)},
                 {"memory", row.Integer(1)},
-                {"disk", row.Integer(2) + (row.Integer(4) + gigabyte - 1) / gigabyte},
+                {"disk", row.Integer(2) + (row.Integer(4) + file_bytes + gigabyte - 1) / gigabyte},
                 {"instances", row.Integer(3)},
                 {"addresses", row.Integer(5) + row.Integer(6)},
                 {"networks", row.Integer(7)},
@@ -131,6 +139,13 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
   return use;
 }
 
+Result<std::map<BlobId, std::int64_t>> CountedFiles(Session& session, const NamespaceId& name) {
+  std::map<BlobId, std::int64_t> sizes;
+  for (const Row& row : TRY(session.Query(kSelectCountedFiles, name, name)))
+    sizes.emplace(BlobId(row.Text(0)), row.Integer(1));
+  return sizes;
+}
+
 Limits NeedsOf(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
   const bool claims_cpus = ClaimsCpus(instance);
@@ -154,9 +169,9 @@ std::string FindExcess(const Limits& limits, const Limits& needs) {
 }
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
-                         const Limits& more) {
+                         const Limits& more, std::int64_t file_bytes) {
   if (limits.empty()) return {};
-  const Limits used = TRY(UseAndFailuresOf(session, name));
+  const Limits used = TRY(UseAndFailuresOf(session, name, file_bytes));
   if (more.contains(kFailedInstances) && used.at(kFailedInstances) >= kMostFailed) {
     return OverQuota(Shortage::kPermanent, Fail(Code::kNoCapacity,
                                                 "namespace {} has {} failed instances, and its "

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <map>
+
 #include "node/base/id.h"
 #include "node/model/instance.h"
 #include "node/model/namespace.h"
@@ -43,8 +45,11 @@ std::string FindExcess(const Limits& limits, const Limits& needs);
 
 /// kNoCapacity if the namespace would exceed a limit with `more`. Checks only the resources in
 /// `more`, because others may exceed a limit that is newer than they are. Names the limit, and what
-/// uses it.
+/// uses it. `file_bytes` are added to those of its files, before these are rounded to GB.
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
-                         const Limits& more);
+                         const Limits& more, std::int64_t file_bytes = 0);
+
+/// Returns those of the namespace's files that count against its quota, with their sizes.
+Result<std::map<BlobId, std::int64_t>> CountedFiles(Session& session, const NamespaceId& name);
 
 }  // namespace sf::store

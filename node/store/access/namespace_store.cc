@@ -318,6 +318,7 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
              "SELECT uuid FROM artifacts WHERE namespace = ? AND live = 1 ORDER BY uuid", name))) {
       TRY(DeleteArtifact(session, ArtifactId(row.Text(0))));
     }
+    TRY(session.Execute("DELETE FROM lab_deadlines WHERE namespace = ?", name));
     TRY(
         session.Execute("UPDATE namespaces SET state = 'deleted', reach = NULL, public_ports = '', "
                         "stop_after = 0, version = version + 1,"

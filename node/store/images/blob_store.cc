@@ -188,12 +188,13 @@ Result<Blob> BlobStore::Store(const NodeId& node, const Blob& given) {
   auto stored = database_.Transaction<Blob>([&](Session& session) -> Result<Blob> {
     TRY(session.Execute(
         "INSERT INTO blobs (uuid, sha256, sha512, size, fetched_size, virtual_size, source_format,"
-        " `stored`, fetched_at, flushed, last_used) VALUES (?, ?, ?, ?, ?, ?, ?, TRUE, ?,"
-        " NULLIF(?, -1),"
+        " `stored`, fetched_at, flushed, is_difference, last_used) VALUES (?, ?, ?, ?, ?, ?, ?, "
+        "TRUE, ?,"
+        " NULLIF(?, -1), ?,"
         " UNIX_TIMESTAMP(NOW(6))) ON DUPLICATE KEY UPDATE last_used = VALUES(last_used)",
         given.uuid.value.empty() ? MakeUuid() : given.uuid.value, given.sha256, given.sha512,
         given.size, given.size, given.virtual_size, given.source_format, given.fetched_at,
-        given.flushed ? static_cast<int>(*given.flushed) : -1));
+        given.flushed ? static_cast<int>(*given.flushed) : -1, given.is_difference));
     const auto rows = TRY(session.Query(
         "SELECT uuid, `stored` FROM blobs WHERE sha256 = ? FOR UPDATE", given.sha256));
     if (rows.empty()) return Fail(Code::kInternal, "the blob {} was not stored", given.sha256);

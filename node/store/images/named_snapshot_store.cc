@@ -10,6 +10,7 @@
 #include "node/base/uuid.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
+#include "node/store/images/snapshot_series.h"
 #include "node/store/images/snapshot_store.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
@@ -75,29 +76,77 @@ void CopyWaysIn(const Interface& ways, Interface& recorded) {
   recorded.floating_from = ways.floating_from;
 }
 
-/// Without `last`, the snapshots keep their ways in, but these no longer count as the last ones.
-Result<void> RecordWaysIn(Session& session, const InstanceId& lineage,
-                          const std::optional<std::vector<Interface>>& last) {
+/// Lets `edit` change the instance that each snapshot has recorded.
+Result<void> EditRecords(Session& session, const InstanceId& lineage,
+                         const std::function<void(Instance&, bool& has_last_ways_in)>& edit) {
   for (const Row& row : TRY(session.Query(
            "SELECT artifact_uuid, instance_record FROM named_snapshots WHERE lineage = ?",
            lineage))) {
-    auto recorded = Decoded<Instance>(json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false),
-                                      "the instance of a snapshot");
+    const json record = json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false);
+    auto recorded = Decoded<Instance>(record, "the instance of a snapshot");
     if (!recorded) continue;  // A damaged snapshot must not keep its instance from being deleted.
-    for (Interface& nic : recorded->interfaces) {
-      if (last) CopyWaysIn(HeirOf(nic, recorded->interfaces, *last), nic);
-    }
+    bool has_last_ways_in = record.contains(kHasLastWaysIn);
+    edit(*recorded, has_last_ways_in);
+    const std::string text = RecordForRestore(*std::move(recorded), has_last_ways_in);
+    if (text == row.Text(1)) continue;
     TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
-                        RecordForRestore(*std::move(recorded), last.has_value()), row.Text(0)));
+                        text, row.Text(0)));
   }
   return {};
+}
+
+using BlobsByUuid = std::map<std::string, Blob>;
+
+/// Returns the blobs of the snapshots, with their bases.
+Result<BlobsByUuid> SelectBlobsOf(Session& session, const Where& where) {
+  BlobsByUuid blobs;
+  const auto add = [&](std::string_view join) -> Result<void> {
+    const std::string from =
+        fmt::format("{} JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN {} WHERE {}",
+                    kLiveSnapshots, join, where.sql);
+    for (const Blob& blob : TRY(SelectRecords<Blob>(session, "b", from, where.values)))
+      blobs.emplace(blob.uuid.value, blob);
+    return {};
+  };
+  TRY(add("blobs b ON b.uuid = v.blob_uuid"));
+  if (std::ranges::any_of(blobs, [](const auto& one) { return one.second.is_difference; }))
+    TRY(add("blob_bases u ON u.blob_uuid = v.blob_uuid JOIN blobs b ON b.uuid = u.base_uuid"));
+  return blobs;
+}
+
+Result<NamedSnapshot> ToNamedSnapshot(const Row& row, const BlobsByUuid& blobs) {
+  NamedSnapshot snapshot;
+  snapshot.artifact = ArtifactId(row.Text(0));
+  snapshot.name = row.Text(1);
+  snapshot.state = row.Text(2);
+  snapshot.error_message = row.Text(3);
+  snapshot.created_at = row.Real(4);
+  const json record = json::parse(row.Text(5), nullptr, /*allow_exceptions=*/false);
+  TRY(DecodeInto(record, snapshot.instance, "the instance of a snapshot"));
+  snapshot.has_last_ways_in = record.contains(kHasLastWaysIn);
+  const json parts = json::parse(row.Text(6), nullptr, /*allow_exceptions=*/false);
+  for (const auto& part : parts.items()) {
+    const auto blob = blobs.find(TextAt(parts, part.key().c_str()));
+    if (blob == blobs.end()) continue;
+    snapshot.parts[part.key()] = blob->second;
+    const auto base = blobs.find(blob->second.depends_on.value);
+    if (base != blobs.end()) snapshot.bases[part.key()] = base->second;
+  }
+  snapshot.copied_bytes = row.Integer(7);
+  snapshot.total_bytes = row.Integer(8);
+  snapshot.transfer_bytes = row.Integer(9);
+  snapshot.transfer_total_bytes = row.Integer(10);
+  snapshot.position = row.Integer(11);
+  snapshot.is_scheduled = !row.Text(12).empty();
+  snapshot.series = FromName<Series>(row.Text(13)).value_or(Series::kNone);
+  return snapshot;
 }
 
 }  // namespace
 
 Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::string& name,
                                          const std::vector<std::string>& devices,
-                                         const std::string& origin) {
+                                         const std::string& origin, Series series) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockForSnapshot(session, instance));
     TRY(ClaimSnapshotName(session, instance, name));
@@ -118,10 +167,14 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
     }
     TRY(session.Execute("UPDATE artifacts SET max_versions = ?, metadata = ? WHERE uuid = ?",
                         devices.size(), metadata.dump(), part.artifact));
+    const auto last = TRY(session.Query(
+        "SELECT MAX(position) FROM named_snapshots WHERE lineage = ?", LineageOf(instance)));
     TRY(session.Execute(
-        "INSERT INTO named_snapshots (artifact_uuid, lineage, name, instance_record, parts)"
-        " VALUES (?, ?, ?, ?, ?)",
-        part.artifact, LineageOf(instance), name, RecordForRestore(instance), parts.dump()));
+        "INSERT INTO named_snapshots (artifact_uuid, lineage, name, instance_record, parts,"
+        " position, scheduled_for, series) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+        part.artifact, LineageOf(instance), name, RecordForRestore(instance), parts.dump(),
+        last.at(0).Integer(0) + 1, series == Series::kNone ? InstanceId() : instance.uuid,
+        ToString(series)));
     return events_.Add(session, {.object_type = "instance",
                                  .object = instance.uuid.value,
                                  .message = fmt::format("snapshot {} requested", name),
@@ -133,53 +186,10 @@ Result<std::vector<NamedSnapshot>> NamedSnapshotStore::List(const Instance& inst
   return Select({.lineage = LineageOf(instance)});
 }
 
-// The blobs are read last, so that a snapshot that is created has all of them.
 Result<std::vector<NamedSnapshot>> NamedSnapshotStore::Select(
     const NamedSnapshotFilter& filter) const {
-  Where where;
-  where.And("a.namespace = ?", filter.name_space);
-  where.And("n.lineage = ?", filter.lineage);
-  where.And("a.uuid = ?", filter.artifact);
-  const std::string sql = fmt::format(
-      "SELECT a.uuid, n.name, a.state, a.error_message, a.created_at,"
-      " n.instance_record, n.parts,"
-      " (SELECT MAX(bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
-      " (SELECT MAX(total_bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
-      " n.transfer_bytes, n.transfer_total_bytes"
-      " FROM {} WHERE {} ORDER BY a.created_at",
-      kLiveSnapshots, where.sql);
-  const auto rows = TRY(database_.OnOneConnection<std::vector<Row>>(
-      [&](Session& session) { return session.QueryBound(sql, where.values); }));
-  std::vector<NamedSnapshot> snapshots;
-  if (rows.empty()) return snapshots;
-  const std::string with_blobs = fmt::format(
-      "{} JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
-      " JOIN blobs b ON b.uuid = v.blob_uuid WHERE {}",
-      kLiveSnapshots, where.sql);
-  std::map<std::string, Blob> blobs;
-  for (const Blob& blob : TRY(SelectRecords<Blob>(database_, "b", with_blobs, where.values)))
-    blobs.emplace(blob.uuid.value, blob);
-  for (const Row& row : rows) {
-    NamedSnapshot& snapshot = snapshots.emplace_back();
-    snapshot.artifact = ArtifactId(row.Text(0));
-    snapshot.name = row.Text(1);
-    snapshot.state = row.Text(2);
-    snapshot.error_message = row.Text(3);
-    snapshot.created_at = row.Real(4);
-    const json record = json::parse(row.Text(5), nullptr, /*allow_exceptions=*/false);
-    TRY(DecodeInto(record, snapshot.instance, "the instance of a snapshot"));
-    snapshot.has_last_ways_in = record.contains(kHasLastWaysIn);
-    const json parts = json::parse(row.Text(6), nullptr, /*allow_exceptions=*/false);
-    for (const auto& part : parts.items()) {
-      const auto blob = blobs.find(TextAt(parts, part.key().c_str()));
-      if (blob != blobs.end()) snapshot.parts[part.key()] = blob->second;
-    }
-    snapshot.copied_bytes = row.Integer(7);
-    snapshot.total_bytes = row.Integer(8);
-    snapshot.transfer_bytes = row.Integer(9);
-    snapshot.transfer_total_bytes = row.Integer(10);
-  }
-  return snapshots;
+  return database_.OnOneConnection<std::vector<NamedSnapshot>>(
+      [&](Session& session) { return SelectNamedSnapshots(session, filter); });
 }
 
 // It writes the rows, because a replicated database does not replicate locks.
@@ -195,17 +205,46 @@ Result<void> NamedSnapshotStore::LockLineage(const NamedSnapshot& snapshot) {
 
 Result<void> NamedSnapshotStore::ForgetLastWaysIn(const NamedSnapshot& snapshot) {
   return database_.Transaction<void>([&](Session& session) {
-    return RecordWaysIn(session, LineageOf(snapshot.instance), std::nullopt);
+    return EditRecords(
+        session, LineageOf(snapshot.instance),
+        [](Instance& /*recorded*/, bool& has_last_ways_in) { has_last_ways_in = false; });
   });
 }
 
 Result<void> NamedSnapshotStore::RecordTransfer(const BlobId& part, std::int64_t bytes,
                                                 std::int64_t total_bytes) {
-  TRY(database_.Execute(
-      "UPDATE named_snapshots n JOIN artifact_versions v ON v.artifact_uuid = n.artifact_uuid"
-      " SET n.transfer_bytes = ?, n.transfer_total_bytes = ? WHERE v.blob_uuid = ?",
-      bytes, total_bytes, part));
+  TRY(
+      database_.Execute("UPDATE (SELECT uuid FROM blobs WHERE uuid = ?"
+                        " UNION SELECT blob_uuid FROM blob_bases WHERE base_uuid = ?) p"
+                        " JOIN artifact_versions v ON v.blob_uuid = p.uuid"
+                        " JOIN named_snapshots n ON n.artifact_uuid = v.artifact_uuid"
+                        " SET n.transfer_bytes = ?, n.transfer_total_bytes = ?",
+                        part, part, bytes, total_bytes));
   return {};
+}
+
+Result<void> NamedSnapshotStore::CheckFits(const Instance& instance, std::int64_t bytes,
+                                           const std::vector<BlobId>& bases) const {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const Limits limits = TRY(LockNamespace(session, instance.spec.name_space));
+    if (!limits.contains("disk")) return {};
+    const auto all = TRY(SelectNamedSnapshots(session, {.lineage = LineageOf(instance)}));
+    std::int64_t freed = 0;
+    if (instance.snapshots && !all.empty() && all.back().is_scheduled)
+      freed = BytesFreedBy(DisplacedFrom(all, instance.snapshots->keep), all, bases);
+    return CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}}, bytes - freed);
+  });
+}
+
+Result<std::int64_t> NamedSnapshotStore::Delete(const NamedSnapshot& snapshot,
+                                                const InstanceId& instance) {
+  return database_.Transaction<std::int64_t>([&](Session& session) -> Result<std::int64_t> {
+    TRY(DeleteNamedSnapshot(session, events_, snapshot, instance));
+    std::vector<BlobId> kept;
+    for (const auto& [blob, size] : TRY(CountedFiles(session, snapshot.instance.spec.name_space)))
+      kept.push_back(blob);
+    return BytesFreedBy({snapshot}, {}, kept);
+  });
 }
 
 Result<void> NamedSnapshotStore::Publish(const Instance& instance, const ArtifactId& artifact,
@@ -229,9 +268,45 @@ Result<void> NamedSnapshotStore::Publish(const Instance& instance, const Artifac
                           " VALUES (?, ?, ?)",
                           artifact, i + 1, parts[i]));
     }
+    TRY(AdvanceSeries(session, events_, instance, artifact));
     TRY(CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}}));  // They count now.
     return events_.Add(session, event);
   });
+}
+
+// The blobs are read last, so that a snapshot that is created has all of them.
+Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
+                                                        const NamedSnapshotFilter& filter) {
+  Where where;
+  where.And("a.namespace = ?", filter.name_space);
+  where.And("n.lineage = ?", filter.lineage);
+  where.And("a.uuid = ?", filter.artifact);
+  const std::string sql = fmt::format(
+      "SELECT a.uuid, n.name, a.state, a.error_message, a.created_at,"
+      " n.instance_record, n.parts,"
+      " (SELECT MAX(bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
+      " (SELECT MAX(total_bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
+      " n.transfer_bytes, n.transfer_total_bytes, n.position, n.scheduled_for, n.series"
+      " FROM {} WHERE {} ORDER BY {}a.created_at",
+      kLiveSnapshots, where.sql, filter.lineage ? "n.position, " : "");
+  const auto rows = TRY(session.QueryBound(sql, where.values));
+  std::vector<NamedSnapshot> snapshots;
+  if (rows.empty()) return snapshots;
+  const BlobsByUuid blobs = TRY(SelectBlobsOf(session, where));
+  for (const Row& row : rows) snapshots.push_back(TRY(ToNamedSnapshot(row, blobs)));
+  return snapshots;
+}
+
+Result<void> DeleteNamedSnapshot(Session& session, EventStore& events,
+                                 const NamedSnapshot& snapshot, const InstanceId& instance,
+                                 std::string_view why) {
+  if (!TRY(DeleteArtifact(session, snapshot.artifact))) return {};
+  TRY(events.Add(session, {.object_type = "artifact",
+                           .object = snapshot.artifact.value,
+                           .message = "artifact deleted"}));
+  return events.Add(session, {.object_type = "instance",
+                              .object = instance.value,
+                              .message = fmt::format("snapshot {} deleted{}", snapshot.name, why)});
 }
 
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact) {
@@ -244,11 +319,21 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
               artifact, rows[0].Text(0));
 }
 
-Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance) {
+Result<void> NoteEndInSnapshots(Session& session, const InstanceId& instance) {
   for (Instance& last : TRY(SelectInstances(session, {.uuid = instance}))) {
     std::erase_if(last.interfaces, [](const Interface& nic) { return nic.state == "deleted"; });
-    // An instance that is replaced has already passed its interfaces on.
-    if (!last.interfaces.empty()) TRY(RecordWaysIn(session, LineageOf(last), last.interfaces));
+    if (last.snapshots) last.snapshots->due_at = 0;  // It begins anew if the instance returns.
+    bool has_snapshots = false;
+    TRY(EditRecords(session, LineageOf(last), [&](Instance& recorded, bool& has_last_ways_in) {
+      has_snapshots = true;
+      recorded.snapshots = last.snapshots;
+      // An instance that is replaced has already passed its interfaces on.
+      if (last.interfaces.empty()) return;
+      for (Interface& nic : recorded.interfaces)
+        CopyWaysIn(HeirOf(nic, recorded.interfaces, last.interfaces), nic);
+      has_last_ways_in = true;
+    }));
+    if (has_snapshots) TRY(KeepLastOfSeries(session, last));
   }
   return {};
 }

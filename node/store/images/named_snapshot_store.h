@@ -19,7 +19,7 @@ struct NamedSnapshotFilter {
 };
 
 /// Named snapshots. While one is under way, each of its parts is also a row of SnapshotStore, which
-/// has the progress and the failures. ArtifactStore deletes them.
+/// has the progress and the failures.
 ///
 /// Thread: HTTP or worker (blocks).
 class NamedSnapshotStore {
@@ -28,9 +28,11 @@ class NamedSnapshotStore {
       : database_(database), events_(events) {}
 
   /// Also deletes the failed snapshots of the instance. `origin` describes it in the list of
-  /// images. kConflict if the name is taken, or if another snapshot is under way.
+  /// images. kConflict if the name is taken, or if another snapshot is under way. With a
+  /// `series`, it is the one that the instance's schedule asks for.
   Result<void> Request(const Instance& instance, const std::string& name,
-                       const std::vector<std::string>& devices, const std::string& origin);
+                       const std::vector<std::string>& devices, const std::string& origin,
+                       Series series = Series::kNone);
 
   /// Returns those of `instance` and of all instances before and after it, the oldest first.
   Result<std::vector<NamedSnapshot>> List(const Instance& instance) const;
@@ -46,8 +48,17 @@ class NamedSnapshotStore {
   /// Records how much of `part` a node has fetched. Ignores other blobs.
   Result<void> RecordTransfer(const BlobId& part, std::int64_t bytes, std::int64_t total_bytes);
 
+  /// kNoCapacity if the quota has no room for `bytes` more, once the snapshot that is under way has
+  /// displaced older ones. It will add to `bases`.
+  Result<void> CheckFits(const Instance& instance, std::int64_t bytes,
+                         const std::vector<BlobId>& bases) const;
+
+  /// Returns the bytes that no longer count against the quota.
+  Result<std::int64_t> Delete(const NamedSnapshot& snapshot, const InstanceId& instance);
+
   /// Makes all `parts` versions of the artifact, in this order, or none. Their blobs must be
-  /// stored. Adds `event`. It can be repeated, and keeps nothing if the snapshot was deleted.
+  /// stored. Adds `event`. It can be repeated, and keeps nothing if the snapshot was deleted. A
+  /// scheduled one displaces older ones.
   Result<void> Publish(const Instance& instance, const ArtifactId& artifact,
                        const std::vector<BlobId>& parts, const Event& event);
 
@@ -56,11 +67,21 @@ class NamedSnapshotStore {
   EventStore& events_;
 };
 
+/// Returns the oldest first.
+Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
+                                                        const NamedSnapshotFilter& filter);
+
+/// Adds an event to `instance`, which says that the snapshot was deleted, and `why`.
+Result<void> DeleteNamedSnapshot(Session& session, EventStore& events,
+                                 const NamedSnapshot& snapshot, const InstanceId& instance,
+                                 std::string_view why = "");
+
 /// Returns kConflict for a named snapshot, which must not lose a version.
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);
 
 /// Call before `instance` is deleted. Its snapshots get its last ports and floating addresses, so
-/// that a restore opens nothing that was closed since they were taken.
-Result<void> CopyWaysInToSnapshots(Session& session, const InstanceId& instance);
+/// that a restore opens nothing that was closed since they were taken. They also get its last
+/// schedule, and the last scheduled one leaves the series.
+Result<void> NoteEndInSnapshots(Session& session, const InstanceId& instance);
 
 }  // namespace sf::store

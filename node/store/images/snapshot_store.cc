@@ -8,6 +8,7 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
 #include "node/store/images/artifact_store.h"
+#include "node/store/images/snapshot_series.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -183,7 +184,7 @@ Result<void> SnapshotStore::Fail(const InstanceId& instance, const std::string& 
         TRY(session.Execute("UPDATE snapshots SET keeps_disks = TRUE WHERE blob_uuid = ?",
                             snapshot.blob));
     }
-    return {};
+    return rows.empty() ? Result<void>() : RetryIfScheduled(session, rows[0].artifact, message);
   });
 }
 

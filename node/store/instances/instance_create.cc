@@ -13,8 +13,10 @@
 #include "node/store/instances/instance_names.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/snapshot_schedules.h"
 #include "node/store/instances/stop_times.h"
 #include "node/store/networks/interface_store.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
 
@@ -51,18 +53,18 @@ Result<void> InsertInstance(Session& session, const Instance& made, const Repeat
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
       " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
       " disks_from, login_user, host_keys, login_from_agent, power_wanted, stop_at,"
-      " releases_capacity, first_created_at, created_by, member_needs_agent, created_at,"
-      " updated_at)"
+      " releases_capacity, first_created_at, created_by, member_needs_agent,"
+      " snapshot_schedule, created_at, updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
       " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      " NULLIF(?, ''), UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
       RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
       made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
       made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
       made.login.from_agent, made.power_wanted, made.stop_at, made.releases_capacity,
-      made.creation.at, made.creation.by, made.member.needs_agent));
+      made.creation.at, made.creation.by, made.member.needs_agent, ScheduleText(made.snapshots)));
   if (repeatable.key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -95,6 +97,13 @@ std::int64_t KeptDisksGb(const Instance& made, const Instance* predecessor) {
 double NewDeadline(const InstanceSpec& spec, double now) {
   const std::int64_t lifetime = spec.lifetime_s.value_or(0);
   return lifetime == 0 ? 0 : now + static_cast<double>(lifetime);
+}
+
+/// A successor keeps the rhythm. New disks have nothing to save before the first period is over.
+Result<void> BeginSchedule(Session& session, SnapshotSchedule& schedule, double now) {
+  schedule.DueAt(
+      schedule.due_at > 0 ? schedule.due_at : now + static_cast<double>(schedule.every_s), now);
+  return CheckAllUpgraded(session);
 }
 
 Result<void> InsertDisks(Session& session, Instance& made) {
@@ -161,6 +170,7 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     if (options.needs_free_name)
       TRY(CheckNameIsFree(session, made.spec.name_space, made.spec.name));
     SetStopTime(made, rules);
+    if (made.snapshots) TRY(BeginSchedule(session, *made.snapshots, rules.now));
     if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
     TRY(CheckLimits(session, made.spec.name_space, rules.limits,
                     NeedsToCheck(made, options.predecessor)));

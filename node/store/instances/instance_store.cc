@@ -232,6 +232,15 @@ Result<bool> InstanceStore::DeleteIfDue(const InstanceId& id, bool on_its_node) 
   });
 }
 
+Result<void> InstanceStore::Expire(const InstanceId& id) {
+  const auto changed = TRY(
+      database_.Execute("UPDATE instances SET delete_at = UNIX_TIMESTAMP(), version = version + 1"
+                        " WHERE uuid = ? AND state NOT IN ('delete-wait', 'deleted')",
+                        id));
+  if (changed > 0) TRY(DeleteIfDue(id, /*on_its_node=*/false));
+  return {};
+}
+
 Result<bool> InstanceStore::KeepsDisks(const InstanceId& id) const {
   return !TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND keeps_disks", id))
               .empty();
@@ -323,7 +332,7 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
     return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
   }
   TRY(session.Execute("DELETE FROM ports WHERE instance_uuid = ?", id));
-  TRY(CopyWaysInToSnapshots(session, id));
+  TRY(NoteEndInSnapshots(session, id));
   TRY(DeleteInterfaces(session, events, id));
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
   return events.Add(session,

@@ -138,6 +138,8 @@ class InstanceStore {
   /// restore brought back ends the row at once, so that the node sets the disks aside. That frees
   /// the addresses, so it happens only `on_its_node`. Groups end their other members one by one.
   Result<bool> DeleteIfDue(const InstanceId& id, bool on_its_node = true);
+  /// Makes now its deadline, and does DeleteIfDue().
+  Result<void> Expire(const InstanceId& id);
   /// Whether DeleteIfDue() has asked the node to keep the disks for a day, in case a clock is
   /// wrong.
   Result<bool> KeepsDisks(const InstanceId& id) const;

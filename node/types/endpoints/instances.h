@@ -135,16 +135,16 @@ inline constexpr Endpoint<Empty, std::vector<SnapshotView>> kListSnapshots = {
     {.id = "listSnapshots",
      .method = kGet,
      .path = "/instances/{ref}/snapshot",
-     .summary =
-         "List the snapshots of an instance, oldest first. Failed ones are listed for an hour."}};
+     .summary = "For the original's clients: list the unnamed snapshots of an instance, oldest "
+                "first. Failed ones are listed for an hour."}};
 
 inline constexpr Endpoint<SnapshotRequest, std::map<std::string, AskedSnapshot>> kTakeSnapshot = {
     {.id = "takeSnapshot",
      .method = kPost,
      .path = "/instances/{ref}/snapshot",
-     .summary = "Take a snapshot of the first disk, of one disk, or of all disks at the same "
-                "moment. Returns the pending snapshots by device, or nothing if there is no such "
-                "disk. Only one snapshot can be taken at a time.",
+     .summary = "For the original's clients: take an unnamed snapshot of one disk or of all, and "
+                "return the pending ones by device. It cannot be restored, and displaces the "
+                "oldest beyond max_versions. Prefer …/named-snapshots.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<Empty, Bytes> kGetViewerFile = {

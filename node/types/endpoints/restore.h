@@ -23,11 +23,26 @@ inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnap
                 "instance is powered off. It is kept until it is deleted.",
      .errors = {406, 409, 507}}};
 
-inline constexpr Endpoint<Empty, void> kDeleteNamedSnapshot = {
+inline constexpr Endpoint<Empty, SnapshotDeletionView> kDeleteNamedSnapshot = {
     {.id = "deleteNamedSnapshot",
      .method = kDelete,
      .path = "/instances/{ref}/named-snapshots/{snapshot}",
      .summary = "Delete a named snapshot. An instance that was restored from it keeps its disks."}};
+
+inline constexpr Endpoint<Empty, SnapshotDeletionView> kDeleteSnapshotByUuid = {
+    {.id = "deleteSnapshot",
+     .method = kDelete,
+     .path = "/named-snapshots/{uuid}",
+     .summary = "Delete the snapshot with this artifact_uuid, even if its instance was deleted"}};
+
+inline constexpr Endpoint<SnapshotScheduleRequest, InstanceView> kScheduleSnapshots = {
+    {.id = "scheduleSnapshots",
+     .method = kPut,
+     .path = "/instances/{ref}/snapshot-schedule",
+     .summary = "Set, change or end the schedule of named snapshots. The first one is due at once. "
+                "Members of groups and instances with a lease have none.",
+     .repeat = Repeat::kSafe,
+     .errors = {406, 409}}};
 
 inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
     {.id = "restoreInstance",

@@ -9,6 +9,7 @@
 #include "node/types/endpoints/endpoint.h"
 #include "node/types/event.h"
 #include "node/types/instance_request.h"
+#include "node/types/lab_deadline.h"
 #include "node/types/metadata.h"
 #include "node/types/node.h"
 #include "node/types/scope.h"
@@ -174,5 +175,21 @@ inline constexpr Endpoint<ApplyLockRequest, void> kReleaseApplyLock = {
      .summary = "Release the lock, if this holder has it",
      .repeat = Repeat::kSafe,
      .errors = {404}}};
+
+inline constexpr Endpoint<Scope, std::vector<LabDeadlineView>> kListLabDeadlines = {
+    {.id = "listLabDeadlines",
+     .method = kGet,
+     .path = "/lab-deadlines",
+     .summary = "List the lab files of one namespace that have a deadline",
+     .errors = {404}}};
+
+inline constexpr Endpoint<LabDeadlineRequest, void> kSetLabDeadline = {
+    {.id = "setLabDeadline",
+     .method = kPut,
+     .path = "/lab-deadlines",
+     .summary = "Set when the cluster deletes all instances, groups and networks whose metadata "
+                "key sf-apply has this name",
+     .repeat = Repeat::kSafe,
+     .errors = {404, 409, 507}}};
 
 }  // namespace sf::endpoints

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/snapshot_series.h"
 
+#include "node/types/series_name.h"
 #include "tests/catch.h"
 
 TEST_CASE("a series keeps its newest usable snapshots, and touches no others", "[series]") {
-  const auto name = [](std::time_t time) { return sf::cli::NameInSeries("db.1", time); };
+  const auto name = [](std::time_t time) { return sf::NameInSeries("db.1", time); };
   CHECK(name(86401) == "db.1-19700102-000001");
   std::vector<sf::NamedSnapshotView> all;
   for (const std::string& one : std::vector<std::string>{
@@ -18,4 +19,6 @@ TEST_CASE("a series keeps its newest usable snapshots, and touches no others", "
   CHECK(sf::cli::ExpiredInSeries(all, "db.1", name(3), 1) ==
         std::vector{name(2), name(1), name(9)});
   CHECK(sf::cli::ExpiredInSeries(all, "db.1", name(5), 1).empty());
+  all.at(6).is_scheduled = true;
+  CHECK(sf::cli::ExpiredInSeries(all, "db.1", name(3), 1) == std::vector{name(2), name(9)});
 }

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/store/instances/snapshot_schedules.h"
+
+#include "node/base/json_text.h"
+#include "node/store/nodes/upgrade.h"
+#include "node/store/select.h"
+
+namespace sf::store {
+namespace {
+
+struct LockedSchedule {
+  std::optional<SnapshotSchedule> schedule = {};
+  double now = 0;
+  bool is_ending = true;
+};
+
+Result<LockedSchedule> LockSchedule(Session& session, const InstanceId& id) {
+  LockedSchedule locked;
+  for (const Row& row :
+       TRY(session.Query("SELECT snapshot_schedule, UNIX_TIMESTAMP(NOW(6)), state = 'delete-wait'"
+                         " FROM instances WHERE uuid = ? AND state <> 'deleted' FOR UPDATE",
+                         id))) {
+    TRY(ReadColumn(row, 0, locked.schedule));
+    locked.now = row.Real(1);
+    locked.is_ending = row.Integer(2) != 0;
+  }
+  return locked;
+}
+
+Result<void> WriteSchedule(Session& session, const InstanceId& id,
+                           const std::optional<SnapshotSchedule>& schedule) {
+  TRY(
+      session.Execute("UPDATE instances SET snapshot_schedule = NULLIF(?, ''), version = version + "
+                      "1 WHERE uuid = ?",
+                      ScheduleText(schedule), id));
+  return {};
+}
+
+SnapshotSchedule WithSettings(SnapshotSchedule schedule, const SnapshotSchedule& wanted,
+                              double now) {
+  const bool has_other_period = schedule.every_s != wanted.every_s;
+  schedule.name = wanted.name;
+  schedule.every_s = wanted.every_s;
+  schedule.keep = wanted.keep;
+  schedule.is_requested = wanted.is_requested;
+  if (has_other_period)
+    schedule.DueAt(schedule.last_at + static_cast<double>(schedule.every_s), now);
+  schedule.ForgetFailures();
+  return schedule;
+}
+
+}  // namespace
+
+Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
+                                        const std::optional<SnapshotSchedule>& wanted) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const LockedSchedule locked = TRY(LockSchedule(session, id));
+    if (locked.is_ending) return Fail(Code::kNotReady, "instance {} is being deleted", id);
+    if (!wanted && !locked.schedule) return {};
+    std::optional<SnapshotSchedule> schedule;
+    std::string message = "snapshot schedule ended";
+    if (wanted) {
+      TRY(CheckAllUpgraded(session));
+      schedule = WithSettings(locked.schedule.value_or(SnapshotSchedule()), *wanted, locked.now);
+      message =
+          fmt::format("snapshots scheduled every {} s, keeping {}", wanted->every_s, wanted->keep);
+    }
+    TRY(WriteSchedule(session, id, schedule));
+    return events_.Add(session,
+                       {.object_type = "instance", .object = id.value, .message = message});
+  });
+}
+
+Result<void> SnapshotScheduleStore::Skip(const InstanceId& id) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(EditSchedule(session, id, &SnapshotSchedule::Advance));
+    return {};
+  });
+}
+
+Result<void> SnapshotScheduleStore::RecordRefusal(const InstanceId& id, const std::string& why) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(RecordScheduleFailure(session, id, why));
+    return events_.Add(session, {.object_type = "instance",
+                                 .object = id.value,
+                                 .message = "scheduled snapshot refused: " + why});
+  });
+}
+
+std::string ScheduleText(const std::optional<SnapshotSchedule>& schedule) {
+  return schedule ? JsonText(Encoded(*schedule)) : "";
+}
+
+Result<std::optional<SnapshotSchedule>> EditSchedule(
+    Session& session, const InstanceId& id,
+    const std::function<void(SnapshotSchedule&, double now)>& edit) {
+  LockedSchedule locked = TRY(LockSchedule(session, id));
+  if (!locked.schedule) return std::nullopt;
+  edit(*locked.schedule, locked.now);
+  TRY(WriteSchedule(session, id, locked.schedule));
+  return locked.schedule;
+}
+
+Result<void> RecordScheduleFailure(Session& session, const InstanceId& id, const std::string& why) {
+  TRY(EditSchedule(session, id, [&why](SnapshotSchedule& schedule, double now) {
+    schedule.NoteFailure(Storable(why), now);
+  }));
+  return {};
+}
+
+}  // namespace sf::store
