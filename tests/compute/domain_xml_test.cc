@@ -276,6 +276,15 @@ TEST_CASE("DomainXml: only virtio disks use the I/O thread") {
   CHECK(XPath(xml, "count(//@iothread)") == "1");
 }
 
+TEST_CASE("CopyXml: only a copy since a checkpoint is incremental") {
+  const auto since = [](const std::string& checkpoint) {
+    const auto xml = CopyXml({{"vda", "/srv/i/copy"}}, sf::Templates::Load({}).value(), checkpoint);
+    return XPath(xml.value(), "concat(count(//incremental), ':', //incremental)");
+  };
+  CHECK(since("") == "0:");
+  CHECK(since("base") == "1:base");
+}
+
 TEST_CASE("DomainXml: forbids suspend to RAM where QEMU offers it") {
   DomainSpec spec = Spec();
   CHECK(XPath(Xml(spec), "string(/domain/pm/suspend-to-mem/@enabled)") == "no");

@@ -11,7 +11,6 @@ from machines import SQL, Machine, check, comes, does, refuses
 from support import manual
 
 pytestmark = pytest.mark.steps
-SNAPSHOTS, = manual.examples("Nightly snapshots")
 SETTINGS, CREATE, COPY, FETCH = (block.removeprefix("sudo ") for block in manual.examples("An off-site copy"))
 DAILY = "sf-node backup --to /mnt/backup/shakenfist --daily"
 ANN = "sf --local --namespace ann"
@@ -57,8 +56,9 @@ def test_a_drill_gets_the_nightly_snapshot_from_restic_and_sends_nothing(site: l
     real, drill = site
     does("a network has a floating gateway", real, f"{ANN} network create front 10.0.0.0/24")
     does("there is a repository", real, CREATE)
-    does("the backup runs with both recipes", real, """mkdir /etc/systemd/system/sf-backup.service.d; cat >$_/my.conf
-        systemctl daemon-reload; systemctl start sf-backup || ! journalctl -u sf-backup""", typed=SNAPSHOTS + COPY)
+    does("the instance has a schedule", real, f"{ANN} instance snapshot box --every 1d")
+    does("the backup runs with the recipe", real, """mkdir /etc/systemd/system/sf-backup.service.d; cat >$_/my.conf
+        systemctl daemon-reload; systemctl start sf-backup || ! journalctl -u sf-backup""", typed=COPY)
     comes("the service sends its heartbeat", real, "journalctl -u monitor | grep GET")
     shutil.copytree(real.disk / "vault", drill.disk / "vault")
     does("another machine fetches the copy", drill, FETCH)

@@ -400,6 +400,15 @@ tests:
           - {labels: '{alertname="ShakenFistBackupLate"}', value: 1}
           - {labels: '{alertname="ShakenFistBackupOld"}', value: 1}
 
+  - name: scheduled snapshots are late
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="SnapshotsLate"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="ShakenFistSnapshotsLate"}', value: 1}]
+
   - name: a node's system disk fills up
     interval: 1m
     input_series:
