@@ -324,9 +324,10 @@ class Delegation(SfCommands, ThreeNodes):
         self.sf("instance", "poweroff", box)
         self.sf("instance", "snapshot", box, "monday")
         self.assertIn(f"sf instance restore {box} monday", self.fails(REFUSED, "instance", "rebuild", box, "monday"))
-        self.run_sf("instance", "snapshot", box)
+        blob = ann.take_unnamed_snapshot("box")["blob_uuid"]
         self.assertIn("is unnamed", self.fails(REFUSED, "instance", "restore", box))
-        self.assertIn("WITHOUT A NAME", self.typed("instance", "snapshots", "--children")[1])
+        self.assertRegex(self.sf("instance", "snapshots", "--children"),
+                         f"{ann.namespace} +box +sf://blob/{blob} .* only usable as an image")
 
     def test_sf_still_logs_in_to_a_namespace_that_only_looks_like_a_child(self) -> None:
         plain, dotted = self.make_namespace(f"x{self.name}"), self.make_namespace(f"x{self.name}.dev")

@@ -29,12 +29,12 @@ OF_AN_OBJECT = routes("""
     /instances/{ref} POST/agent/write POST/agent/read POST/agent/run
     /instances/{ref} GET|DELETE/consoledata GET/vdiconsolehelper GET/screenshot POST/ticket
     /instances/{ref} GET|POST/interfaces GET|POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
-    /instances/{ref} GET|POST/snapshot GET|POST/named-snapshots DELETE/named-snapshots/{snapshot}
+    /instances/{ref} GET|POST/snapshot GET|POST/named-snapshots DELETE/named-snapshots/{snapshot} PUT/snapshot-schedule
     /instances/{ref} POST/rebootsoft POST/reboothard POST/poweroff POST/poweroffsoft POST/poweron
     /instances/{ref} POST/pause POST/unpause POST/remove-key POST/tags
     /interfaces/{uuid} GET POST/float POST/defloat
     /label/{namespace}/{name} GET|POST|DELETE
-    /named-snapshots/{uuid} POST/restore POST/clone
+    /named-snapshots/{uuid} DELETE POST/restore POST/clone
     /networks/{ref} GET|PUT|DELETE GET/events PUT/reach POST/undelete GET/interfaces GET/addresses
     /networks/{ref} POST/route DELETE/route/{address} GET|POST|DELETE/dns GET/ping/{address}
     /upload/{uuid} POST|DELETE POST/truncate/{offset}
@@ -55,6 +55,7 @@ SCOPED = routes("""
     /upload POST
     /objects DELETE
     /apply-lock POST|PUT|DELETE
+    /lab-deadlines GET|PUT
 """)
 # These show or change only what belongs to the caller, or to nobody.
 OF_ITSELF = routes("""

@@ -19,11 +19,12 @@ from support.sf_program import REFUSED, USAGE, SfTest
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 NONSENSE = [[]]  # No field can have this value.
 VALUES = {"--diskspec": "size=7", "--networkspec": "network_uuid=n", "--videospec": "model=vga", "--metadata": "a=b",
-          "--sshkey": __file__, "--userdata": __file__, "--delete-after": "7h", "--expires": "7h"}
+          "--sshkey": __file__, "--userdata": __file__, "--delete-after": "7h", "--expires": "7h",
+          "--every": "7h"}
 # These flags do not change the first request of their verb.
 ELSEWHERE = {
     "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat"),
-    "a named snapshot has all disks": ("instance snapshot --all",),
+    "a snapshot has all disks": ("instance snapshot --all",),
     "test_after_deletion": [f"instance restore --{flag}" for flag in "cpus memory disk-size placement as yes".split()],
     "test_restore_guests": ("instance restore --stopped",),
     "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
@@ -32,7 +33,7 @@ ELSEWHERE = {
     "test_ssh_config": ("instance ssh --forward", "instance ssh --no-command"),
     "test_image_names": ("image delete --yes",),
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes",
-                          "namespace delete-key --yes"),
+                          "namespace delete-key --yes", "instance snapshots --named"),
     "it asks nothing": ("instance create --yes",),
     "test_restrictions": ("instance float --from",),
     "test_tags": ("instance delete --yes",),
@@ -134,10 +135,10 @@ class Input(SfTest):
     def test_each_change_refuses_an_unknown_field_and_changes_nothing(self):
         def state():
             tables = "namespaces namespace_keys namespace_limits namespace_budgets namespace_trust networks" \
-                     " dns_records interfaces instance_groups uploads apply_locks"
+                     " dns_records interfaces instance_groups uploads apply_locks lab_deadlines named_snapshots"
             return [self.bed.sql(self.node.database, statement) for statement in (
                 f"CHECKSUM TABLE {', '.join(tables.split())}",
-                "SELECT uuid, state, power_wanted, delete_at, metadata FROM instances ORDER BY uuid",
+                "SELECT uuid, state, power_wanted, delete_at, metadata, snapshot_schedule FROM instances ORDER BY uuid",
                 "SELECT uuid, state, shared, max_versions, metadata FROM artifacts ORDER BY uuid",
                 "SELECT name, state, drained, metadata FROM nodes ORDER BY name")]
 

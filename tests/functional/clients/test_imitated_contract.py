@@ -23,7 +23,8 @@ OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/
           "/instances/{ref}/public-ports", "/instances/{ref}/password", "/devices", "/client", "/usage",
           "/instances/{ref}/remove-key", "/instances/{ref}/restricted-ports",
           "/instances/{ref}/tags", "/auth/namespaces/{name}/stop-after", "/auth/default-reach",
-          "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo", "/named-snapshots")
+          "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo", "/named-snapshots",
+          "/instances/{ref}/snapshot-schedule", "/lab-deadlines")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 

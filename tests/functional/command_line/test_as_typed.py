@@ -51,7 +51,8 @@ instance consoledata a; instance consoledelete a; instance operations a; !instan
 instance pause a b; instance unpause a; instance unpause b; instance reboot a --hard; !instance stop a b
 instance start --tag t; instance poweroff --tag t; instance poweron b; instance poweroff b
 instance add-interface a -n wire; instance snapshot a now; instance snapshot b; instance snapshots a
-inventory; ssh-config; export; apply lab.json; instance restore a now; instance rebuild b
+instance snapshot a --every 1d; instance snapshot a --every never; instance snapshot b --label saved
+inventory; ssh-config; export; apply lab.json; apply --list; instance restore a now; instance rebuild b
 instance delete-snapshot a now
 !run nothing true; !build new nothing true; !ssh nobody; !instance ssh nobody; !cp disk nobody:
 !instance console nobody

@@ -5,6 +5,7 @@ case needs a guest."""
 import json
 import os
 import pty
+import random
 import re
 import statistics
 import subprocess
@@ -14,10 +15,12 @@ import uuid
 
 import yaml
 
+from model import marks
 from support import disk_images, manual
 from support.client import SSH_KEY
-from support.cluster import SF, cluster, slow
+from support.cluster import SF, cluster, slow, wait_for
 from support.crowd import Crowd
+from support.sf_program import NOT_FOUND, REFUSED, USAGE
 from support.three_nodes import ThreeNodes
 
 NOTHING = "nothing to change\n"
@@ -216,6 +219,109 @@ class LabFiles(LabFileTest):
             os.write(keyboard, b"y\n")
             self.assertIn("has changed since this plan", process.stderr.read())
         self.assertEqual({"db", "new"}, set(self.uuids()))
+
+    def test_new_members_need_no_yes_and_other_losses_do(self):
+        web = {"name": "web", "instance": {**BLANK, "user_data": "#!/bin/sh\necho 1\n"}}
+        lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}], "groups": [web]}
+        self.apply(lab)
+        before = self.uuids()
+        web["instance"]["user_data"] = "#!/bin/sh\necho 2\n"
+        for loss in ({"instances": [{**BLANK, "name": "db", "memory": 96}]}, {"instances": []}, {"groups": []}):
+            self.assertIn("this would delete disks; pass --yes", self.refusal({**lab, **loss}))
+        self.assertEqual(before, self.uuids())
+        self.assertIn("change group web: instance\n", self.apply(lab))
+        self.assertEqual((NOTHING, {("db", before["db"])}), (self.apply(lab), self.uuids().items() & before.items()))
+
+    def test_an_instance_that_can_be_restored_is_not_created_empty_without_a_yes(self):
+        def snapshot_and_delete(name):
+            self.client.call("POST", "/instances/db/poweroff")  # The test driver copies no running disk.
+            self.client.delete(self.client.take_named_snapshot("db", name)["instance_uuid"])
+
+        lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
+        self.apply(lab)
+        marks.write_mark(self.nodes[0], self.uuids()["db"], mark := marks.new_mark(random))
+        snapshot_and_delete("monday")
+        offer = "first run sf instance restore db monday."
+        self.assertRegex(self.refusal(lab), f"nothing was changed; pass --yes.*creates db with empty disks.*{offer}")
+        tried = self.run_sf("apply", "-", "--dry-run", lab=lab)
+        self.assertEqual((0, True, {}), (tried.returncode, offer in tried.stderr, self.uuids()))
+        self.apply(lab, "--yes")
+        self.assertIsNone(marks.mark_on_disk(self.nodes[0], self.uuids()["db"]))
+
+        snapshot_and_delete("tuesday")
+        restored = self.run_sf("instance", "restore", "db", "monday")
+        self.assertEqual(0, restored.returncode, restored)
+        self.assertEqual((NOTHING, mark), (self.apply(lab), marks.mark_on_disk(self.nodes[0], self.uuids()["db"])))
+
+    def test_a_file_expires_with_all_its_objects_some_time_after_its_last_apply(self):
+        def let_pass(seconds):
+            self.bed.sql(self.database, f"UPDATE lab_deadlines SET delete_at = delete_at - {seconds}"
+                         f" WHERE namespace = '{self.client.namespace}'")
+
+        def restart(**variables):
+            self.nodes[0].stop()
+            self.nodes[0].start(**variables)
+
+        def names():
+            return {one["name"] for kind in ("instances", "groups", "networks")
+                    for one in self.client.call("GET", f"/{kind}")}
+
+        preview = {"name": "preview", "delete_after": "2h", "networks": ["front"],
+                   "instances": [{**BLANK, "name": "db", "networks": ["front"]}],
+                   "groups": [{"name": "web", "instance": {**BLANK, "networks": ["front"]}}]}
+        renewed = {"name": "renewed", "delete_after": "2h", "networks": ["back"]}
+        self.assertIn("at least a minute", self.refusal({**preview, "delete_after": "59s"}))
+        self.assertIn("all of this is deleted 2h after the last sf apply", self.apply(preview))
+        self.apply(renewed)
+        self.apply({"name": "lasting", "instances": [{**BLANK, "name": "box"}]})
+        self.assertEqual("2h", yaml.safe_load(self.sf("export", "preview"))["delete_after"])
+        let_pass(3600)
+        self.assertIn(NOTHING, self.apply(renewed))
+        let_pass(3600)
+        self.addCleanup(restart)
+        restart(SF_SPEEDUP="30")  # Otherwise it looks for deadlines only once a minute.
+        wait_for(lambda: names() == {"back", "box"}, 60, "only the preview goes", lambda: str(names()))
+        left, = self.client.call("GET", "/lab-deadlines")
+        self.assertEqual(("renewed", 7200), (left["name"], left["delete_after"]))
+        del renewed["delete_after"]
+        self.assertIn("delete_after: 2h -> never", self.apply(renewed))
+        self.assertEqual([], self.client.call("GET", "/lab-deadlines"))
+
+    def test_applied_files_are_listed_and_deleted_by_their_names(self):
+        self.apply({"name": "shop", "delete_after": "1d", "networks": ["front", "back"],
+                    "instances": [{**BLANK, "name": "db"}], "groups": [{"name": "web", "instance": BLANK}]})
+        self.apply({"name": "infra", "networks": ["shared"]})
+        deadline, = self.client.call("GET", "/lab-deadlines")
+        infra = {"name": "infra", "networks": 1, "instances": 0, "groups": 0, "delete_at": None}
+        shop = {"name": "shop", "networks": 2, "instances": 1, "groups": 1, "delete_at": deadline["delete_at"]}
+        self.assertEqual([infra, shop], json.loads(self.sf("--json", "apply", "--list")))
+        for words, status, text in ((["shopp", "--yes"], NOT_FOUND, "see sf apply --list"),
+                                    (["shop"], REFUSED, "pass --yes"), (["--list"], USAGE, "cannot be used with")):
+            done = self.run_sf("apply", "--delete", *words)
+            self.assertEqual((status, True), (done.returncode, text in done.stderr), done)
+        self.sf("apply", "--delete", "shop", "--yes")
+        self.assertEqual(([infra], {}, []), (json.loads(self.sf("--json", "apply", "--list")), self.uuids(),
+                                             self.client.call("GET", "/lab-deadlines")))
+
+    def test_a_schedule_of_snapshots_changes_in_place_and_is_exported(self):
+        def schedule():
+            found = self.client.show("db").get("snapshots")
+            return found and (found["name"], found["every"], found["keep"])
+
+        db = {**BLANK, "name": "db", "snapshots": {"every": "1d", "keep": 3}}
+        lab = {"name": "lab", "instances": [db]}
+        self.assertIn("at least an hour", self.refusal({**lab, "instances": [{**db, "snapshots": {"every": "5m"}}]}))
+        self.apply(lab)
+        before, exported = self.uuids(), self.sf("export")
+        self.assertEqual({"name": "auto", "every": "1d", "keep": 3},
+                         yaml.safe_load(exported)["instances"][0]["snapshots"])
+        self.assertEqual((("auto", 86400, 3), NOTHING, NOTHING), (schedule(), self.apply(lab), self.apply(exported)))
+        db["snapshots"] = {"every": "2h", "keep": 5}
+        self.assertIn("snapshots: auto, every 1d, keeping 3 -> auto, every 2h, keeping 5\n", self.apply(lab))
+        self.assertEqual(("auto", 7200, 5), schedule())
+        del db["snapshots"]
+        self.assertIn("change instance db: snapshots\n", self.apply(lab))
+        self.assertEqual((None, before), (schedule(), self.uuids()))
 
     def test_the_lock_has_one_holder(self):
         first, second = ({"holder": str(uuid.uuid4())} for _ in range(2))

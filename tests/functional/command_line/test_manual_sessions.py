@@ -240,6 +240,16 @@ class Sessions(ThreeNodes):
         self.follow(manual.page("publishing.md"))
 
     @slow
+    def test_a_service_with_data(self):
+        self.prepare()
+        self.follow(manual.page("a-service-with-data.md"))
+
+    @slow
+    def test_a_service_with_data(self):
+        self.prepare(boots=True)
+        self.follow(manual.page("a-service-with-data.md"))
+
+    @slow
     def test_networks(self):
         self.prepare(boots=True)
         self.follow(manual.page("networks.md"))

@@ -159,18 +159,55 @@ class NoSurprises(SfTest):
         wait_for((self.node.storage / "lost-found" / box / "disk0.qcow2").exists, 30, "the disks are set aside")
         self.assertIs(False, self.node.set_aside()[box])
 
-    def test_the_fourth_snapshot_is_announced(self):
+    def test_the_fourth_unnamed_snapshot_is_announced(self):
         box = self.box()
-        for _ in range(3):
-            self.assertEqual(0, self.typed("instance", "snapshot", "box")[0])
-        oldest = self.client.call("GET", "/instances/box/snapshot")[0]["blob_uuid"]
-        self.assertIn("deletes the oldest of the 3 snapshots of vda", self.question("instance", "snapshot", "box"))
-        self.assertIn(f"deletes the oldest snapshot of vda, blob {oldest}", self.warning("instance", "snapshot", "box"))
+        oldest, second, _ = (self.client.take_unnamed_snapshot(box)["blob_uuid"] for _ in range(3))
+        answer = self.client.request("POST", "/instances/box/snapshot")
+        self.assertIn(f"deletes the oldest snapshot of vda, blob {oldest}", answer.warning)
         wait_for(lambda: "oldest snapshot: version 1 of" in self.client.history(box), 10, "an event records it")
-        self.assertEqual(0, self.typed("instance", "snapshot", "box", "--yes")[0])
-        answer = self.client.request("POST", "/instances/box/snapshot", {"device": "vdz"})
-        self.assertEqual({}, answer.json)
-        self.assertIn("box has no disk vdz", answer.warning)
+        label = "instance", "snapshot", "box", "--label", "mine"
+        self.assertIn("deletes the oldest of the 3 unnamed snapshots of vda", self.question(*label))
+        self.assertIn(f"sf label set NAME {second}", self.fails(REFUSED, *label))
+        self.assertEqual(0, self.typed(*label, "--yes")[0])
+        self.assertEqual("not found: box has no disk vdz",
+                         self.client.refused(404, "POST", "/instances/box/snapshot", {"device": "vdz"}))
+
+    def test_a_snapshot_without_a_name_gets_the_time_and_all_disks_and_displaces_none(self):
+        self.box(disk=[{"size": 1}] * 2)
+        taken = [json.loads(self.sf("--json", "instance", "snapshot", "box", *flags))[0]
+                 for flags in ([], ["--all"], [], [])]
+        for one in taken:
+            self.assertRegex(one["name"], r"\A\d{8}-\d{6}\Z")
+            self.assertEqual(["vda", "vdc"], [disk["device"] for disk in one["disks"]])
+        self.assertEqual(taken, json.loads(self.sf("--json", "instance", "snapshots", "box")))
+        self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
+
+    def test_each_style_lists_the_same_snapshots_and_each_kind_can_be_deleted(self):
+        box = self.box()
+        named = self.client.take_named_snapshot(box, "monday")
+        names = ["monday", f"sf://blob/{self.client.take_unnamed_snapshot(box)['blob_uuid']}"]
+        for scope in (["box"], []):
+            words = "instance", "snapshots", *scope
+            self.assertEqual(names, [one["name"] for one in json.loads(self.sf("--json", *words))])
+            for text in (self.sf(*words), self.sf("--simple", *words)):
+                self.assertEqual(names, re.findall("monday|sf://blob/[-0-9a-f]{36}", text))
+        self.assertEqual([named], json.loads(self.sf("--json", "instance", "snapshots", "box", "--named")))
+        self.assertEqual("", self.sf("instance", "delete-snapshot", "box", names[1]))
+        self.assertEqual({"freed": named["size"]},
+                         json.loads(self.sf("--json", "instance", "delete-snapshot", "box", "monday")))
+        self.assertEqual([], json.loads(self.sf("--json", "instance", "snapshots")))
+
+    def test_a_snapshot_is_neither_listed_nor_deleted_as_an_image(self):
+        box = self.box()
+        artifacts = (self.client.take_named_snapshot(box, "monday")["artifact_uuid"],
+                     self.client.take_unnamed_snapshot(box)["uuid"])
+        self.assertNotIn("snapshot", self.sf("image", "list"))
+        self.assertNotIn("snapshot", [one["kind"] for one in self.client.call("GET", "/images?all=true")])
+        for artifact in artifacts:
+            self.assertIn("sf instance delete-snapshot",
+                          self.fails(REFUSED, "image", "delete", f"sf://snapshot/{artifact}", "--yes"))
+        self.assertCountEqual(artifacts, [one["uuid"] for one in self.client.call("GET", "/artifacts")])
+        self.assertRegex(self.sf("instance", "delete-snapshot", "box", "monday"), r"\AFreed [1-9][\d.]* \w+\.\n\Z")
 
     def test_a_terminal_asks_before_images_go(self):
         self.sf("image", "add", "mine", self.file())

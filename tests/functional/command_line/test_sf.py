@@ -28,7 +28,7 @@ sf instance list
 sf instance events web1 --limit 3
 sf instance consoledata web1 1000
 sf instance reboot web1 --hard
-sf instance snapshot web1 --all
+sf instance snapshot web1
 sf instance screenshot web1 > web1.png
 sf instance vdiconsolefile web1 > web1.vv    # for remote-viewer
 sf --json instance show web1

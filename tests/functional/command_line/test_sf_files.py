@@ -99,23 +99,29 @@ class Files(SfTest):
         uuid = self.client.create("labelled", self.empty, uefi=True)["uuid"]
         self.client.wait(uuid, "created")
         take = ("instance", "snapshot", "labelled")
-        self.fails(USAGE, *take, "--delete-snapshot-after-label")
+        for flags in (["--delete-snapshot-after-label"], ["--thin"], ["--device", "vda"]):
+            self.assertIn("requires --label", self.fails(USAGE, *take, *flags))
+        for flags in (["--all"], ["monday"], ["--every", "1d"]):
+            self.assertIn("cannot be used with", self.fails(USAGE, *take, *flags, "--label", "more"))
         self.fails(USAGE, "--async", "continue", *take, "--label", "early")
-        done = self.run_sf(*take, "--device", "vdx")
-        self.assertEqual((NOT_FOUND, "", "sf: warning: no snapshot is taken, because labelled has no disk vdx\n"
-                                         "sf: the instance has no such disk\n"),
-                         (done.returncode, done.stdout, done.stderr))
-        unflushed = "may be missing recent writes"
-        self.warns(unflushed, *take, "--label", "first")
-        self.assertEqual(1, len(self.client.call("GET", f"/instances/{uuid}/snapshot")))
-        blob = self.client.call("GET", "/label/first")["blob_uuid"]
-        self.assertIn(blob, self.sf("instance", "snapshots", "labelled"))
-        self.warns(unflushed, *take, "-l", f"{self.client.namespace}/second", "--delete-snapshot-after-label", "--thin")
-        self.assertEqual([blob], [one["blob_uuid"] for one in self.client.call("GET", f"/instances/{uuid}/snapshot")])
+        self.assertEqual("sf: not found: labelled has no disk vdx\n",
+                         self.fails(NOT_FOUND, *take, "-d", "vdx", "-l", "absent"))
+
+        def artifacts():
+            return {one["source_url"] for one in self.client.call("GET", "/artifacts")}
+
+        before, own = artifacts(), self.client.namespace
+        done = self.run_sf("--json", *take, "--label", "first")
+        self.assertIn("may be missing recent writes", done.stderr)
+        image, printed = self.client.call("GET", "/label/first"), json.loads(done.stdout)
+        self.assertEqual((image["uuid"], image["blob_uuid"]), (printed["uuid"], printed["blob_uuid"]))
+        self.assertEqual({f"sf://label/{own}/first"}, artifacts() - before)
+        self.assertEqual([], json.loads(self.sf("--json", "instance", "snapshots", "labelled")))
+
+        earlier = self.client.take_unnamed_snapshot(uuid)["blob_uuid"]
+        self.warns("may be missing recent writes", *take, "-l", f"{own}/second", "--delete-snapshot-after-label",
+                   "--thin")
+        left, = self.client.call("GET", f"/instances/{uuid}/snapshot")
+        self.assertEqual(earlier, left["blob_uuid"])
         self.client.call("GET", "/label/second")
-        self.warns(unflushed, *take, "--all", "--label", "all")
-        devices = {one["blob_uuid"]: one["device"]
-                   for one in self.client.call("GET", f"/instances/{uuid}/snapshot")}
-        self.assertEqual({"nvram", "vda"}, set(devices.values()))
-        self.assertEqual("vda", devices[self.client.call("GET", "/label/all")["blob_uuid"]])
         self.client.delete(uuid)

@@ -43,7 +43,8 @@ class SavedBox(MarkedBox):
     def mark_of_instance_from(self, file: str) -> bytes:
         with tempfile.TemporaryDirectory() as home:
             script = manual.examples("Getting one file back")[1].replace("sudo ", "").replace("PATH", file)
-            done = subprocess.run(["sh", "-ec", script], cwd=home, env=self.environment(), capture_output=True)
+            done = subprocess.run(["sh", "-ec", script], cwd=home, env=self.environment(HOME=home),
+                                  capture_output=True)
         self.assertEqual(0, done.returncode, done)
         instance = self.client.wait("box2", "created")
         self.assertEqual("on", instance["power_state"])
@@ -94,7 +95,7 @@ class SavedThinSnapshots(SavedBox):
 
     def test_a_thin_snapshot_stays_and_returns_with_its_base(self) -> None:
         written = self.write()
-        self.sf("instance", "snapshot", "box", "--thin")
+        self.client.take_unnamed_snapshot("box", thin=True)
         self.prune()
         taken, = [one for one in self.client.call("GET", "/artifacts") if one["source_url"].endswith("/vda")]
         self.client.call("DELETE", f"/artifacts/{taken['uuid']}")

@@ -147,15 +147,15 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.instance("restore box --undo")
         self.assertEqual(later, self.read())
 
-    def test_a_download_names_the_commands_for_the_other_disks(self):
+    def test_a_download_names_the_command_for_all_disks(self):
         written = self.snapshot()
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         said = self.run_sf("image", "download", f"sf://snapshot/{self.listed()[0]['artifact_uuid']}",
                            folder / "box.qcow2").stderr
-        commands = said.partition("for the others: ")[2]
-        subprocess.run(commands, shell=True, env=self.environment(), check=True)
-        self.assertEqual(written, [marks.mark_in((folder / f"{name}.qcow2").read_bytes())
-                                   for name in ("box", "box-vdc")])
+        self.assertIn("for all: sf image download INSTANCE/SNAPSHOT DIRECTORY", said)
+        self.assertEqual(0, self.run_sf("image", "download", "box/before", folder).returncode)
+        self.assertEqual([written[0], *written], [marks.mark_in((folder / f"{name}.qcow2").read_bytes())
+                                                  for name in ("box", "box-before-vda", "box-before-vdc")])
 
     def test_a_restore_names_the_good_snapshot_and_the_deleted_namesake(self):
         self.snapshot()
@@ -164,8 +164,8 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.instance("delete box")
         self.create()
         advice = f"restore {self.first['uuid']} before --as box-old"
-        for line in ("restore box", "restore box before"):
-            self.assertIn(f"sf instance {advice}", self.refused(NOT_FOUND, line))
+        self.assertIn(f"sf instance {advice}", self.refused(NOT_FOUND, "restore box"))
+        self.assertIn("--as NAME", self.refused(REFUSED, "restore box before"))
         self.instance(advice)
 
     def test_a_clone_waits_and_a_snapshot_says_that_it_cannot(self):

@@ -108,13 +108,14 @@ class Returns(MarkedBox):
         self.assertEqual(("unchanged", self.first["disks"]), (self.change(dry_run=True)["verdict"], box["disks"]))
         self.rebuild()
         self.assertEqual((None, sizes), (self.read()[1], self.sizes()))
-        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
+        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box"))
         self.assertIn("before", self.sf("instance", "snapshots", "box"))
         self.limit(disk=None)
         self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}",
                    "--yes")
         self.sf("instance", "delete", "box")
-        self.assertRegex(self.sf("image", "list"), r"sf://snapshot/.* snapshot before of box, \d{4}-\d\d-\d\d")
+        self.assertRegex(self.sf("image", "show", f"sf://snapshot/{taken['artifact_uuid']}"),
+                         r"snapshot before of box, \d{4}-\d\d-\d\d")
 
     def test_a_larger_machine_on_another_node_and_two_undos(self):
         before, later, sizes = self.snapshot(), self.write(), self.sizes()

@@ -82,7 +82,7 @@ class Snapshots(ThreeNodes):
         self.assertEqual(["vda"], list(first))
         both = self.snapshot(uuid, all=True, thin=True)
         self.assertEqual(["vda", "vdc"], sorted(both))
-        self.assertEqual({}, self.snapshot(uuid, device="vdz"))
+        self.others[0].refused(404, "POST", f"/instances/{uuid}/snapshot", {"device": "vdz"})
         self.assertEqual(["vdc"], list(self.snapshot(uuid, device="vdc")))
         self.assertEqual(["vda", "vda", "vdc", "vdc"],
                          sorted(one["device"] for one in self.listed(uuid)))

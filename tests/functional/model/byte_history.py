@@ -321,7 +321,9 @@ class ByteHistory(contextlib.AbstractContextManager):
         path = f"/instances/{machine.uuid}/named-snapshots"
         if name in machine.snapshots:
             self.judge(self.call(owner, "POST", path, {"name": name}).status == 200, False)
-            self.must(self.actor_for(owner), "DELETE", f"{path}/{name}")
+            uuid, = (one["artifact_uuid"] for one in self.clients[owner].call("GET", path) if one["name"] == name)
+            self.must(self.actor_for(owner), "DELETE",
+                      f"{path}/{name}" if name == SNAPSHOTS[0] else f"/named-snapshots/{uuid}")
             del self.ledger.named[machine.snapshots.pop(name)[1]]
             return None
         self.switch_off(machine)

@@ -247,6 +247,13 @@ CAUSES = (
     ("its instance has no lease", (409,), lambda call: call.verb == "lease"),
     ("an earlier snapshot may be under way", (409,), lambda call: call.verb == "snapshot" and any(
         call.key in one["source_url"] for one in call.world["artifacts"].values())),
+    ("a scheduled snapshot may be under way", (409,), lambda call: call.verb == "snapshot" and call.instance
+     and (call.instance["schedule"] or any(one["source_url"].startswith("sf://snapshots/")
+                                           for one in call.world.of("artifacts", call.owner)))),
+    ("a member has no schedule", (409,), lambda call: call.verb == "snapshot-schedule" and call.body["every"]
+     and "group_uuid" in (call.instance or {})),
+    ("its time is too short", (400,), lambda call: 0 < call.body.get("every", 0) < 3600
+     or call.kind == "lab-deadlines" and 0 < call.body["delete_after"] < 60),
     ("it is not confirmed", (400,), lambda call: call.body.get("confirm") is False),
     ("a network does not exist", (404,), lambda call: None in call.networks()),
     ("a network is being deleted", (404, 406, 409), lambda call: any(

@@ -35,13 +35,13 @@ WITHOUT_STEP = {
     "is about the content of disks: test_bytes": (
         "POST /instances/{ref}/named-snapshots", "DELETE /instances/{ref}/named-snapshots/{snapshot}",
         "POST /instances/{ref}/restore", "POST /instances/{ref}/undo",
-        "POST /named-snapshots/{uuid}/restore", "POST /named-snapshots/{uuid}/clone"),
+        "POST /named-snapshots/{uuid}/restore", "POST /named-snapshots/{uuid}/clone", "DELETE /named-snapshots/{uuid}"),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),
 }
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",
              "blobs": "uuid", "auth/namespaces": "name", "nodes": "name"}
 METADATA_CALLS = ("PUT {}/metadata/{}", "POST {}/metadata", "DELETE {}/metadata/{}")
-KEPT_BY_A_REBUILD = ("name", "memory", "delete_at", "metadata", "ssh_key", "created_at", "created_by")
+KEPT_BY_A_REBUILD = ("name", "memory", "delete_at", "metadata", "ssh_key", "created_at", "created_by", "schedule")
 POWER = {"poweroff": "off", "poweron": ANY, "pause": "paused", "unpause": "on"}
 
 
@@ -229,6 +229,28 @@ class AllSteps(GroupSteps):
     @step("POST /instances/{ref}/snapshot", thin=st.booleans())
     def snapshot(self, thin):
         self.call(f"POST /instances/{self.pick('instances')['uuid']}/snapshot", thin=thin)
+
+    @step("PUT /instances/{ref}/snapshot-schedule", every=one_of(3600, 86400, 0, 60), keep=one_of(None, 2),
+          of_member=one_of(False, False, False, True))
+    def schedule_snapshots(self, every, keep, of_member):
+        one = self.pick("instances", (lambda one: "group_uuid" in one) if of_member else None)
+        self.call(f"PUT /instances/{one['uuid']}/snapshot-schedule", every=every, keep=keep)
+        promise(every != 60 and not (every and of_member), "a schedule has an hour or more, and no member has one")
+        if of_member:
+            return None
+        schedule = {"every": every, "keep": keep or (one["schedule"] or {"keep": 7})["keep"]}
+        return {("instances", one["uuid"]): {"schedule": schedule if every else None}}
+
+    @step("PUT /lab-deadlines", name=one_of("lab", "preview"), seconds=one_of(3600, 7200, 0, 59))
+    def set_lab_deadline(self, name, seconds):
+        def lifetimes():
+            return {owner: {one["name"]: one["delete_after"] for one in self.get("/lab-deadlines", owner)}
+                    for owner in self.networks}
+
+        expected = lifetimes()
+        self.call("PUT /lab-deadlines", name=name, delete_after=seconds)
+        expected[self.owner] = changed(expected[self.owner], {name: seconds or None})
+        promise(seconds != 59 and lifetimes() == expected, "only the named file gets its deadline", expected)
 
     @step("POST /instances/{ref}/interfaces", networks=FIELDS["network"].filter(bool))
     def add_interface(self, networks):

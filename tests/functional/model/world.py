@@ -9,7 +9,7 @@ PLAIN_FIELDS = ("cpus", "memory", "ssh_key", "user_data")
 # Only a call of an object's owner may change these fields.
 OWNERS_FIELDS = {
     "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", "devices",
-                  "created_at", "created_by", *PLAIN_FIELDS),
+                  "created_at", "created_by", "schedule", *PLAIN_FIELDS),
     "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "from", "published",
                    "metadata"),
     "networks": ("name", "namespace", "netblock", "provide_nat", "floating_gateway", "metadata", "reach",
@@ -47,6 +47,9 @@ class World(dict):
         self.time = time.time()
         self["interfaces"] = {nic["uuid"]: {"from": None, **nic, "namespace": one["namespace"]}
                               for one in self["instances"].values() for nic in one["interfaces"]}
+        for instance in self["instances"].values():
+            schedule = instance.get("snapshots")
+            instance["schedule"] = schedule and {field: schedule[field] for field in ("every", "keep")}
         for network in self["networks"].values():
             network.setdefault("isolated", False)
         for space in self["auth/namespaces"].values():

@@ -279,6 +279,7 @@ class Snapshots(PageTest):
         browser.pick("Delete", row="box/snapshot-1")
         browser.wait_text("the last copy of its data")
         browser.click("Delete", "dialog button")
+        browser.wait_text("Deleted the snapshot box/snapshot-1, which freed")
         browser.wait_text("No snapshots yet")
 
     def test_a_resize_takes_no_snapshot_from_before_the_shutdown(self) -> None:

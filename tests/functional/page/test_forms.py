@@ -65,6 +65,35 @@ class Forms(InBrowser, NodeTest):
         self.browser.pick("Delete")
         self.browser.wait_text(f"These snapshots will be deleted: {self.client.namespace}/box/last")
 
+    def test_a_schedule_of_snapshots_is_set_changed_and_ended(self) -> None:
+        def save(notice: str, **fields: str) -> tuple[int, int] | None:
+            for name, value in fields.items():
+                browser.fill(name, value)
+            browser.click("Save", "dialog button")
+            browser.wait_text(notice)
+            schedule = client.show(uuid).get("snapshots")
+            return schedule and (schedule["every"], schedule["keep"])
+
+        browser, client = self.browser, self.new_namespace()
+        uuid = client.wait(client.create("box")["uuid"], "created")["uuid"]
+        self.addCleanup(client.delete, uuid)
+        self.log_in(client.namespace, "secret")
+        self.view("instances", uuid, "snapshots")
+        browser.click("Schedule")
+        self.assertEqual("7", browser.value("keep"))
+        browser.fill("keep", "5")
+        browser.click("Save", "dialog button")
+        self.assertEqual("Enter the hours, such as 24.", browser.error_at("every"))
+        self.assertEqual((86400, 5), save("box gets a snapshot every 1 day, keeping 5", every="24"))
+        browser.wait("!!document.querySelector('tbody')?.innerText.match(/auto-\\d{8}-\\d{6}\\s+scheduled/)")
+        browser.wait("[...document.querySelectorAll('dt')].some((one) => one.textContent === 'Last')")
+        browser.click("Schedule")
+        self.assertEqual("24", browser.value("every"))
+        self.assertEqual((86400, 3), save("box gets a snapshot every 1 day, keeping 3", keep="3"))
+        browser.wait("[...document.querySelectorAll('dd')].some((one) => one.textContent.endsWith('keeping 3'))")
+        browser.click("Schedule")
+        self.assertIsNone(save("box gets no more scheduled snapshots", every=""))
+
     def test_a_refresh_leaves_the_answer_of_a_copy_button(self) -> None:
         self.log_in("system", SYSTEM_KEY)
         self.browser.js("""import("/ui/dom.js").then(async ({ copyButton, h, morph }) => {

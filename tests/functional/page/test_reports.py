@@ -154,7 +154,8 @@ class Reports(JobTest):
         browser.click("Snapshots")
         browser.click("Restore")
         self.submit("Restore")
-        self.assertEqual("another instance is now named box; choose a new name", browser.error_at("name"))
+        self.assertEqual("another instance is now named box; delete it, or choose a new name",
+                         browser.error_at("name"))
         self.assertNotIn("--as", browser.text())
 
     def test_a_user_is_told_what_is_only_for_administrators_and_stays_logged_in(self) -> None:

@@ -209,6 +209,11 @@ class Client:
             pause_after(began)
         raise WrongAnswer(f"the snapshot {blob} does not end\n{self.history(uuid)}\n{self.explain()}")
 
+    def take_unnamed_snapshot(self, uuid, **fields):
+        """Takes it of one disk, as the original's clients do. Returns it when it is done or has failed."""
+        asked, = self.call("POST", f"/instances/{uuid}/snapshot", fields).values()
+        return self.wait_snapshot(uuid, asked["blob_uuid"])
+
     def take_named_snapshot(self, uuid, name, seconds=60):
         """Returns the snapshot when it is done or has failed."""
         path, began = f"/instances/{uuid}/named-snapshots", time.monotonic()

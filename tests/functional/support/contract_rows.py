@@ -325,8 +325,7 @@ HOSTS = [  # section 12: calls that only the instance's host can execute
 SNAPSHOTS = [  # section 13
     ok("POST", "/instances/web/snapshot", {"all": True, "device": None, "thin": False},
        each(SNAPSHOT)),
-    ok("POST", "/instances/web/snapshot", {"all": False, "device": "vdz"},
-       lambda found: "" if found == {} else f"{found}"),
+    no(404, "POST", "/instances/web/snapshot", {"all": False, "device": "vdz"}),
     no(406, "POST", "/instances/waiting/snapshot", {"all": False, "device": None, "thin": False}),
     ok("GET", "/instances/web/snapshot", None, [SNAPSHOT_ROW]),
     ok("POST", "/label/gold", {"blob_uuid": "{blob}"}, check_artifact),

@@ -109,6 +109,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
                             network=[{"network_uuid": network}])["uuid"]
     owner.wait(instance, "created")
     snapshot = owner.take_named_snapshot(instance, "kept")
+    owner.take_named_snapshot(instance, "spare")  # Two routes delete one.
     artifact = owner.call("POST", "/artifacts", {"url": image})["uuid"]
     blob = owner.wait(artifact, "created", kind="artifacts")["blob_uuid"]
     for label in ("mine", "there"):
@@ -138,6 +139,6 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "to be published": owner.call("POST", "/upload")["uuid"],
         "/truncate/{offset}": 0, "/artifacts/upload/{name}": "new", "/label/{name}": "mine",
         "/label/{namespace}": owner.namespace, "/label/{namespace}/{name}": "there",
-        "/images/{name}": "mine", "{snapshot}": "kept", "/named-snapshots/{uuid}": snapshot["artifact_uuid"],
+        "/images/{name}": "mine", "{snapshot}": "spare", "/named-snapshots/{uuid}": snapshot["artifact_uuid"],
         "/route/{address}": routed.json if routed.status == 200 else "192.168.20.7"
     }

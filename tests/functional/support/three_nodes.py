@@ -44,7 +44,7 @@ class ThreeNodes(unittest.TestCase):
             for domain in node.domains():
                 if domain in node.domains("--state-running"):
                     node.virsh("destroy", domain)
-                node.virsh("undefine", "--nvram", domain)
+                node.virsh("undefine", "--nvram", "--checkpoints-metadata", domain)
 
     @staticmethod
     def second_address(host):
