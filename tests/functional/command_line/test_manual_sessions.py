@@ -245,11 +245,6 @@ class Sessions(ThreeNodes):
         self.follow(manual.page("a-service-with-data.md"))
 
     @slow
-    def test_a_service_with_data(self):
-        self.prepare(boots=True)
-        self.follow(manual.page("a-service-with-data.md"))
-
-    @slow
     def test_networks(self):
         self.prepare(boots=True)
         self.follow(manual.page("networks.md"))
