@@ -51,7 +51,8 @@ export function snapshotsOf(tools, instance) {
   const section = h("section", { class: "card" }, loading());
   const look = () => Promise.all([[], ["named-snapshots"], ["snapshot"]].map((part) => get(path("instances", instance.uuid, ...part))));
   tools.live.watch(look, ([now, withName, unnamed]) => morph(section, h("h2", null, "Snapshots"), scheduleFacts(now),
-    action("Take a snapshot", () => takeSnapshot(instance, withName, tools), { class: "quiet" }), " ", scheduleButton(now, tools),
+    h("span", { class: "aside" },
+      action("Take a snapshot", () => takeSnapshot(instance, withName, tools), { class: "quiet" }), " ", scheduleButton(now, tools)),
     table("Snapshots", [
       ["Name", nameOf],
       ["Taken", (one) => time(one.created_at)],
