@@ -29,9 +29,10 @@ std::vector<NamedSnapshot> DisplacedFrom(const std::vector<NamedSnapshot>& all, 
   std::vector<NamedSnapshot> displaced;
   for (auto one = all.rbegin(); one != all.rend(); ++one) {
     if (one->series == Series::kNone) continue;
+    const bool is_being_taken = one == all.rbegin() && one->state == "initial";
     if (keep == 0) {
       displaced.push_back(*one);
-    } else if (one->series == Series::kCounted && (one->IsUsable() || one->state == "initial")) {
+    } else if (one->series == Series::kCounted && (one->IsUsable() || is_being_taken)) {
       --keep;
     }
   }

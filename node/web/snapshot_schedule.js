@@ -30,7 +30,7 @@ async function askSchedule(instance, { changed }) {
   let result = null;
   const done = await askEdit(`Schedule snapshots of ${name}`, [
     field("Hours between snapshots", "every", { type: "number", min: 1, step: "any", autofocus: true, placeholder: "never",
-      value: schedule && hoursOf(schedule.every) }, "24 takes one now, and then each day. Leave this empty to take none"),
+      value: schedule && hoursOf(schedule.every) }, "24 takes one each day. Leave this empty to take none"),
     field("Snapshots to keep", "keep", { type: "number", min: 1, max: 1000, required: true, value: schedule?.keep ?? 7 },
       "Each new one displaces the oldest, but none that you took by hand"),
   ], "Save", async ({ elements: { every, keep } }) => {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/lab/lab_deadline.h"
 
+#include <fmt/ranges.h>
+
 #include "node/cli/output/terminal.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/service.h"
@@ -25,6 +27,17 @@ std::optional<PlanEntry> LifetimeChange::Describe() const {
   if (from == to) return std::nullopt;
   return PlanEntry{fmt::format("change file {}: delete_after", file),
                    {fmt::format("delete_after: {} -> {}", ShortTime(from), ShortTime(to))}};
+}
+
+std::string LifetimeChange::DescribeNewlyExpiring(const std::vector<LabStep>& steps) const {
+  std::vector<std::string> names;
+  for (const LabStep& step : steps) {
+    const bool stays = step.step.kind == ObjectKind::kInstance && step.step.uuid && !step.deletes();
+    if (stays && !step.is_foreign && (from == 0 || step.owner != file)) names.push_back(step.name);
+  }
+  if (to == 0 || names.empty()) return "";
+  return fmt::format("The file's delete_after will delete {}, {} after the last sf apply.",
+                     fmt::join(names, ", "), ShortTime(to));
 }
 
 Result<void> LifetimeChange::Begin(ApiClient& client) const {

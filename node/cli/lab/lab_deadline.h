@@ -5,8 +5,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/cli/client.h"
+#include "node/cli/lab/lab_plan.h"
 #include "node/cli/lab/lab_report.h"
 #include "node/types/lab_deadline.h"
 
@@ -27,6 +29,9 @@ struct LifetimeChange {
 
   /// Returns nothing if the lifetime stays, although it then begins again.
   std::optional<PlanEntry> Describe() const;
+  /// Names the existing instances of `steps` to which the run would give the file's deadline.
+  /// Returns an empty text if there are none.
+  std::string DescribeNewlyExpiring(const std::vector<LabStep>& steps) const;
   /// Lets the new lifetime begin now.
   Result<void> Begin(ApiClient& client) const;
 };

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <map>
 
+#include "node/base/json_text.h"
 #include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/cli/output/boot_verdict.h"
@@ -15,7 +16,9 @@
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
 #include "node/types/endpoints/networks.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/group.h"
+#include "node/types/lab_owner.h"
 #include "node/types/login.h"
 #include "node/types/network.h"
 
@@ -201,6 +204,17 @@ std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
   return ReferenceTo(instance.name_space, instance.name);
 }
 
+/// The instance is also shown while the database is down.
+std::optional<double> LabDeadlineOf(ApiClient& client, const InstanceView& instance) {
+  const std::string file = TextAt(instance.metadata, kLabOwner);
+  if (file.empty()) return std::nullopt;
+  const auto all = client.Call(endpoints::kListLabDeadlines, {}, {instance.name_space});
+  for (const LabDeadlineView& one : all.value_or(std::vector<LabDeadlineView>())) {
+    if (one.name == file) return one.delete_at;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Cells ScheduleCells(const InstanceView& instance) {
@@ -236,6 +250,8 @@ Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& ans
   const auto instance = TRY(ParseAnswer<InstanceView>(answer));
   const auto ports = client.Call(endpoints::kListInstancePorts, {instance.uuid});
   Cells cells = InstanceSummary(instance, ports.value_or(std::vector<InstancePortView>()));
+  const Cell deadline{"Deleted with its lab file", LabDeadlineOf(client, instance), Format::kTime};
+  cells.push_back(deadline);
   std::ranges::move(ScheduleCells(instance), std::back_inserter(cells));
   std::ranges::move(InstanceDetails(instance), std::back_inserter(cells));
   std::vector<Cells> interfaces;

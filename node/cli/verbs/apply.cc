@@ -54,7 +54,7 @@ struct Prepared {
   std::vector<PlanEntry> entries = {};
   std::vector<std::string> warnings = {};
   LifetimeChange lifetime = {};
-  std::string restores = {};  ///< See OfferRestores().
+  std::string risks = {};  ///< Besides the loss of disks, these need a confirmation.
 };
 
 Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWish& wish,
@@ -64,12 +64,13 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   const Trial trial = TRY(TryLab(client, file, steps.steps));
   prepared.plan = TRY(PlanLab(file, prepared.present, trial.steps));
   prepared.entries = DescribePlan(prepared.plan, prepared.present);
-  prepared.restores = TRY(OfferRestores(client, prepared.plan));
   const std::string name = file.root.at("name");
   const std::int64_t present_lifetime = TRY(ReadDeadlines(client))[name].delete_after_s;
   prepared.lifetime = {name, present_lifetime, wish.deletes_all ? 0 : LifetimeIn(file)};
   if (const auto entry = prepared.lifetime.Describe(); entry && !wish.deletes_all)
     prepared.entries.push_back(*entry);
+  const std::string restores = TRY(OfferRestores(client, prepared.plan));
+  prepared.risks = Trimmed(prepared.lifetime.DescribeNewlyExpiring(trial.steps) + " " + restores);
   prepared.warnings = steps.warnings;
   // The warning of a real call would come too late, or never.
   for (const LabStep& step : trial.steps) {
@@ -155,24 +156,24 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   if (Has(given, "dry-run")) {
     const Prepared prepared = TRY(Prepare(client, file, wish));
     PrintPlan(client, prepared, style);
-    if (!prepared.restores.empty()) Warn(prepared.restores);
+    if (!prepared.risks.empty()) Warn(prepared.risks);
     return Outcome{};
   }
   LabLock lock(client);
   Prepared prepared = TRY(PrepareInTurn(client, file, wish, lock));
   PrintPlan(client, prepared, style);
   const bool deletes_disks = prepared.plan.needs_confirmation;
-  if ((deletes_disks || !prepared.restores.empty()) && !Has(given, "yes")) {
+  if ((deletes_disks || !prepared.risks.empty()) && !Has(given, "yes")) {
     if (::isatty(STDIN_FILENO) != 1) {
       return Fail(Code::kConflict, "{}; pass --yes to confirm{}{}",
                   deletes_disks ? "this would delete disks" : "nothing was changed",
-                  prepared.restores.empty() ? "" : ": ", prepared.restores);
+                  prepared.risks.empty() ? "" : ": ", prepared.risks);
     }
     // The answer may take hours, or never come. So the run releases the lock, and plans again
     // afterwards.
     lock.Release();
     const std::string loss = deletes_disks ? DescribeLoss(prepared.entries, prepared.present) : "";
-    TRY(Confirm(std::string(Trimmed(loss + " " + prepared.restores))));
+    TRY(Confirm(std::string(Trimmed(loss + " " + prepared.risks))));
     const auto confirmed = std::move(prepared.entries);
     prepared = TRY(PrepareInTurn(client, file, wish, lock));
     if (prepared.entries != confirmed)
@@ -216,7 +217,8 @@ Verb ApplyCommand() {
        {"--list", "list the files that own objects, with their deadlines", {}, Type::kSwitch},
        {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
        {"-y,--yes",
-        "delete disks, or create an instance that could be restored, without asking",
+        "do not ask before disks are deleted, now or at a deadline, or a restorable instance is "
+        "created empty",
         {},
         Type::kSwitch}});
   verb.adapt = &CheckFileOrList;

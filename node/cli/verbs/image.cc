@@ -234,7 +234,7 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
 Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
   const std::string& name = Text(given, "image");
   if (const std::size_t slash = name.rfind('/');
-      slash != std::string::npos && name.find(':') == std::string::npos) {
+      slash != std::string::npos && !name.ends_with('/') && name.find(':') == std::string::npos) {
     const std::string snapshot = name.substr(slash + 1);
     const auto all = TRY(SnapshotsOf(client, name.substr(0, slash), snapshot));
     TRY(DownloadSnapshot(client, all[TRY(PositionOfSnapshot(all, snapshot))],

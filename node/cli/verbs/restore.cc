@@ -82,6 +82,10 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
       advice = fmt::format("; to take one: sf instance snapshot {} NAME", instance);
     return Fail(Code::kNotFound, "{} has no snapshot{}", instance, advice);
   }
+  // Nobody waits for a scheduled one, and it never ends if its node is lost.
+  while (named.size() > 1 && named.back().is_scheduled &&
+         named.back().state != SnapshotState::kCreated)
+    named.pop_back();
   const auto good =
       std::find_if(named.rbegin(), named.rend(), std::mem_fn(&NamedSnapshotView::IsRestorable));
   if (const auto& error = named.back().error_message; error && good != named.rend()) {

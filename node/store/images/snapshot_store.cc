@@ -109,6 +109,10 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
 Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool with_named) const {
   using Snapshots = std::vector<Snapshot>;
   return database_.OnOneConnection<Snapshots>([&](Session& session) -> Result<Snapshots> {
+    // These come first, so that one that finishes between the two queries is not missed.
+    const auto unfinished = TRY(SelectSnapshots(
+        session, instance.uuid,
+        "NOT EXISTS (SELECT 1 FROM artifact_versions v WHERE v.blob_uuid = s.blob_uuid)"));
     // A finished snapshot is a version of an artifact.
     Snapshots snapshots = TRY(SelectRecords<Snapshot>(
         session, "s",
@@ -124,10 +128,9 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
             " AND a.source_url LIKE CONCAT(?, '%')) s",
             BlobIsMissing(), kMissingFile),
         {instance.uuid.value, instance.spec.name_space.value, SnapshotUrl(instance.uuid, "")}));
-    const auto rows = TRY(SelectSnapshots(
-        session, instance.uuid,
-        "NOT EXISTS (SELECT 1 FROM artifact_versions v WHERE v.blob_uuid = s.blob_uuid)"));
-    snapshots.insert(snapshots.end(), rows.begin(), rows.end());
+    for (const Snapshot& row : unfinished) {
+      if (std::ranges::count(snapshots, row.blob, &Snapshot::blob) == 0) snapshots.push_back(row);
+    }
     if (!with_named) std::erase_if(snapshots, [](const Snapshot& one) { return one.is_named; });
     std::ranges::stable_sort(snapshots, {}, &Snapshot::created_at);
     return snapshots;

@@ -2,6 +2,7 @@
 #include "node/store/instances/snapshot_schedules.h"
 
 #include "node/base/json_text.h"
+#include "node/store/instances/instance_store.h"
 #include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
 
@@ -49,6 +50,19 @@ SnapshotSchedule WithSettings(SnapshotSchedule schedule, const SnapshotSchedule&
   return schedule;
 }
 
+std::string NameOfSeries(const std::optional<SnapshotSchedule>& schedule) {
+  return schedule ? schedule->name : "";
+}
+
+/// A later schedule may keep fewer, and must not displace what this one has kept.
+Result<void> EndSeries(Session& session, const InstanceId& id) {
+  for (const Instance& instance : TRY(SelectInstances(session, {.uuid = id}))) {
+    TRY(session.Execute("UPDATE named_snapshots SET series = '' WHERE lineage = ?",
+                        LineageOf(instance)));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
@@ -65,6 +79,7 @@ Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
       message =
           fmt::format("snapshots scheduled every {} s, keeping {}", wanted->every_s, wanted->keep);
     }
+    if (NameOfSeries(locked.schedule) != NameOfSeries(schedule)) TRY(EndSeries(session, id));
     TRY(WriteSchedule(session, id, schedule));
     return events_.Add(session,
                        {.object_type = "instance", .object = id.value, .message = message});

@@ -253,6 +253,10 @@ class LabFiles(LabFileTest):
         self.assertEqual(0, restored.returncode, restored)
         self.assertEqual((NOTHING, mark), (self.apply(lab), marks.mark_on_disk(self.nodes[0], self.uuids()["db"])))
 
+        last = self.uuids()["db"]
+        snapshot_and_delete("tuesday")
+        self.assertIn(f"first run sf instance restore {last} tuesday.", self.refusal(lab))
+
     def test_a_file_expires_with_all_its_objects_some_time_after_its_last_apply(self):
         def let_pass(seconds):
             self.bed.sql(self.database, f"UPDATE lab_deadlines SET delete_at = delete_at - {seconds}"
@@ -286,6 +290,18 @@ class LabFiles(LabFileTest):
         del renewed["delete_after"]
         self.assertIn("delete_after: 2h -> never", self.apply(renewed))
         self.assertEqual([], self.client.call("GET", "/lab-deadlines"))
+
+    def test_an_existing_instance_gets_no_deadline_without_a_yes(self):
+        lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
+        self.apply(lab)
+        self.assertIn("delete_after will delete db, 2h after", self.refusal({**lab, "delete_after": "2h"}))
+        preview = {"name": "preview", "delete_after": "2h", "instances": [{**BLANK, "name": "web"}]}
+        self.apply(preview)
+        self.client.create("prod", disk=BLANK["disk"])
+        done = self.run_sf("apply", "-", "--adopt", lab={**yaml.safe_load(self.sf("export")), "name": "preview",
+                                                         "delete_after": "2h"})
+        self.assertEqual(REFUSED, done.returncode, done)
+        self.assertRegex(done.stderr, "will delete (db, prod|prod, db), 2h after")
 
     def test_applied_files_are_listed_and_deleted_by_their_names(self):
         self.apply({"name": "shop", "delete_after": "1d", "networks": ["front", "back"],

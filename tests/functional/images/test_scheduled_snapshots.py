@@ -78,6 +78,8 @@ class ScheduledSnapshots(SfCommands, ThreeNodes):
 
         self.sf("instance", "snapshot", "db", "--every", "never")
         self.assertEqual((None, 3), (self.schedule(), len(self.names())))
+        self.sf("instance", "snapshot", "db", "--every", "1d", "--keep", "1")
+        self.assertEqual([False, False, False, True], [one["in_series"] for one in self.snapshots()])
         self.assertIn("at least an hour", self.fails(REFUSED, "instance", "snapshot", "db", "--every", "59m"))
 
     def test_the_last_one_before_a_rebuild_leaves_the_series(self) -> None:
@@ -114,6 +116,7 @@ class ScheduledSnapshots(SfCommands, ThreeNodes):
                  lambda: problems(self.admin))
         self.assertEqual([good], [one["name"] for one in self.snapshots() if one["state"] == "created"])
 
+        self.assertIn(f"using the newest snapshot, {good}", self.typed("instance", "restore", "db", keys="n\n")[1])
         self.limit_disk(None)
         self.pass_hours()
         self.assertEqual((None, ["created"] * 2),
