@@ -422,7 +422,7 @@ class Agent:
         The exit status precedes the rest, which may take long."""
         request = command.request
         output = {"stdout": bytearray(), "stderr": bytearray()}
-        timer = threading.Timer(request.get("timeout"), command.kill)
+        timer = threading.Timer(request.get("timeout", threading.TIMEOUT_MAX), command.kill)
 
         def take(stream: str, data: bytes) -> None:
             before = len(output[stream])
