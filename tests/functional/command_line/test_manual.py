@@ -43,7 +43,7 @@ class Manual(NodeTest):
 
     def test_an_imitated_sf_client(self):
         shown = self.run_shell("".join(examples("sf-client")), self.client)
-        for expected in (",web1,", "10.0.0.20", "instance created", "vda"):
+        for expected in (",web1,", "10.0.0.20", "instance created", f"sf://label/{self.client.namespace}/golden"):
             self.assertIn(expected, shown)
         self.assertEqual([], self.client.call("GET", "/instances"))
 

@@ -69,12 +69,16 @@ class Invited(InBrowser, SfTest):
         self.assertNotIn(key, browser.js("location.href"))
 
     def test_the_form_takes_a_pasted_invitation(self):
-        line = self.invite(self.client)
-        pasted = {"namespace": f"Hello Ann, run this: {line.replace('--key ', '--key=')} Regards",
-                  "key": f"<{self.invite(self.client, '--link')}>."}
-        for field, text in pasted.items():
-            with self.subTest(text):
-                self.browser.fill(field, text)
+        def command():
+            return f"Hello Ann, run this: {self.invite(self.client).replace('--key ', '--key=')} Regards"
+
+        def link():
+            return f"<{self.invite(self.client, '--link')}>."
+
+        # Each invitation replaces the key of the last one.
+        for field, invitation in (("namespace", command), ("key", link)):
+            with self.subTest(field):
+                self.browser.fill(field, invitation())
                 self.browser.press("Enter")
                 self.browser.wait_texts(".who span", [self.client.namespace])
                 self.browser.click("Log out")
