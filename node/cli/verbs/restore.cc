@@ -82,7 +82,7 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
       advice = fmt::format("; to take one: sf instance snapshot {} NAME", instance);
     return Fail(Code::kNotFound, "{} has no snapshot{}", instance, advice);
   }
-  // Nobody waits for a scheduled one, and it never ends if its node is lost.
+  // The user did not ask for a scheduled snapshot, and a lost node never finishes it.
   while (named.size() > 1 && named.back().is_scheduled &&
          named.back().state != SnapshotState::kCreated)
     named.pop_back();
