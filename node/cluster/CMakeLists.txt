@@ -14,6 +14,7 @@ sf_library(sf_cluster
   key_rotation.cc
   one_architecture.cc
   own_backups.cc
+  replica_directory.cc
   role_keeper.cc
   storage_id.cc)
 target_link_libraries(sf_cluster

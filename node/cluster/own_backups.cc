@@ -9,6 +9,7 @@
 #include "node/base/log.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/replica_directory.h"
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/upgrade.h"
 
@@ -78,6 +79,8 @@ Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_i
 
 Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database& database) {
   TRY(store::CheckNoOutdatedNodeRuns(database, NodeId(config.node_name)));
+  // The replica's watcher may have only just started, or be that of the previous release.
+  log::IfFailed("preparing the replica", MakeRenamesDurable(config.storage_path / "database"));
   const auto back_up = [&]() -> Result<void> {
     if (!IsOwnDatabase(config)) return {};
     const auto id = store::ClusterStore(database).Get("id");

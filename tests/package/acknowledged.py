@@ -117,7 +117,7 @@ def snapshot(user: User, name: str) -> Iterator[str]:
 
 @work
 def create(user: User, name: str) -> Iterator[str]:
-    yield f"sf instance show {name} || {user.creation(name)}"  # Names need not be unique.
+    yield user.creation(name)
     user.run("ssh-keygen -y -f ~/.ssh/id_ed25519 | cmp - ~/.ssh/id_ed25519.pub")
     user.check_instance(name, mark="")
 

@@ -18,9 +18,10 @@ import pytest
 
 from acknowledged import WORKS, User
 from disks import MachineWithDisk
-from machines import cgroups, comes, does, have_equal_copies, token_in
-from replicas import Cluster, NewCluster, cut_power, galera, has_logged, is_synced, is_well, status_of, unwatched
+from machines import SQL, cgroups, comes, does, have_equal_copies, token_in
+from replicas import DATA, Cluster, NewCluster, cut_power, galera, has_logged, is_synced, is_well, status_of, unwatched
 from sick_faults import full_disk, repeated, slow_disk
+from sick_probes import KEY
 from support.cluster import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
@@ -108,6 +109,18 @@ def test_nothing_acknowledged_is_lost(new_cluster: NewCluster, tiny: pathlib.Pat
         history.cut_during(history.draw.sample(sorted(WORKS.keys() - WITH_GUESTS), 4))
 
 
+def test_a_table_survives_a_power_cut_right_after_its_migration(new_cluster: NewCluster) -> None:
+    cluster = new_cluster(size=1)
+    node, = cluster.machines
+    does("there is a table", node, f"{SQL} -e 'CREATE TABLE probe (id INT PRIMARY KEY); INSERT INTO probe VALUES (1)'")
+    node.flush()
+    # Galera would flush a file of its own a moment later, and so shorten the time that the cut must hit.
+    does("it gets a column", node, f"{SQL} -e 'SET wsrep_on = OFF; ALTER TABLE probe ADD added INT DEFAULT 7'")
+    cut_power(node)
+    cluster.wait(lambda: is_synced(node), "the replica is back")
+    assert does("the table is readable", node, f"{SQL} -Ne 'SELECT * FROM probe'").split() == ["1", "7"]
+
+
 def cut_until_complete(machine: MachineWithDisk, command: Callable[[], str]) -> None:
     """Each attempt gets more time than the one before. The last cut follows its success."""
     draw = random.Random(SEED)
@@ -126,10 +139,13 @@ def test_setup_and_join_are_completed_by_repeating_them(new_machines: NewMachine
     first, second = machines = new_machines(2)
     cut_until_complete(first, lambda: "sf-node setup --yes --allow-plain-mesh")
     comes("the first node starts by itself, and sf has its key", first, "sf namespace create first")
+    does("the test has a key, too", first, f"SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
 
     def join() -> str:
         """The operator follows the messages: a token works once, and a node completes its setup."""
-        token = token_in(does("there is a token", first, "sf-node setup"))
+        # After a cut, the first replica may be paused, while it sends a full copy.
+        comes("there is a token", first, "sf-node setup >/tmp/setup && grep -q 'sf-node join' /tmp/setup")
+        token = token_in(first.run("cat /tmp/setup").stdout)
         return f"""sf-node join {token} 2>/tmp/said || {{ cat /tmp/said; grep -q 'already a node' /tmp/said &&
                    sf-node setup && {{ sf-node database | grep {second.address} || sf-node database add; }}; }}"""
 
@@ -138,6 +154,7 @@ def test_setup_and_join_are_completed_by_repeating_them(new_machines: NewMachine
     comes("it has a replica", second, "[ $(sf-node database | grep -c ' ready ') = 2 ]")
     wait_for(lambda: is_well(second), 60, "the cluster has no problem", lambda: str(status_of(second)))
     assert have_equal_copies(machines)
+    comes("which flushes its renames, too", second, f"lsattr -d {DATA}/shakenfist | grep -q '^[^ ]*D'")
 
 
 @pytest.mark.parametrize(("logged", "seconds"), [("initiates vote", 0), ("Winner: ", 0), ("Winner: ", 0.1),

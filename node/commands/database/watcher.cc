@@ -13,6 +13,7 @@
 #include "node/base/fixed_texts.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/cluster/replica_directory.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/commands/database/slow_disk.h"
@@ -116,6 +117,7 @@ class ReplicaWatcher {
 };
 
 std::string ReplicaWatcher::Run() {
+  log::IfFailed("preparing the directory", MakeRenamesDurable(copy_.folder));
   server_.Report(ReplicaState::kBehind);
   if (copy_.has_galera) log::IfFailed("answering the other replicas", server_.Start(copy_.ip));
   for (;; std::this_thread::sleep_for(kWatchPeriod)) {
