@@ -27,11 +27,10 @@ void TryAs(std::string_view payload) {
   SF_CHECK(DecodeItem(EncodeItem(read), again) && again == read);
 }
 
-/// Announces pieces of `input` under keys near the limits of their ranges.
+/// Announces pieces of `input` under the known keys, and under unknown ones.
 void TryDirectory(std::string_view input) {
-  constexpr std::uint32_t kKeys[] = {
-      kIdentityKey,          kCapacityKey,     kRoleKey,   kFirstInstanceKey,
-      kFirstInstanceKey + 1, kLastInstanceKey, kImagesKey, ~0u};
+  constexpr std::uint32_t kKeys[] = {kIdentityKey, kCapacityKey,   kRoleKey,
+                                     kImagesKey,   kImagesKey + 1, ~0u};
   Directory directory;
   std::uint64_t version = 0;
   for (Cutter cut(input); !cut.empty();) {
@@ -73,7 +72,7 @@ std::vector<std::string> Seeds() {
                                     EncodeItem(marks)};
   // All of them for the directory: name, boot, kind of event, key, length, payload.
   std::string announced;
-  const char keys[] = {0, 1, 2, 6};
+  const char keys[] = {0, 1, 2, 3};
   for (std::size_t i = 0; i < std::size(keys); ++i) {
     announced += {1, 0, 1, keys[i], 0, static_cast<char>(seeds[i].size())};
     announced += seeds[i];

@@ -14,7 +14,10 @@ namespace sf::fuzz {
 void Try(std::string_view input) {
   auto file = cli::ParseYaml("lab.yaml", std::string(input));
   if (!file) {
-    SF_CHECK(file.error().message.starts_with("lab.yaml:"));
+    // An error of the encoding has no position.
+    const std::string& message = file.error().message;
+    SF_CHECK(message.starts_with("lab.yaml:") ||
+             (message.starts_with("lab.yaml is ") && message.ends_with("save it as UTF-8")));
     return;
   }
   // Without aliases, a large file may be past the limits.

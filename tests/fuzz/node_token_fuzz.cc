@@ -16,7 +16,8 @@ void Try(std::string_view input) {
   request.target = "/";
   request.headers = {{"Authorization", "Node " + std::string(input)}};
   SF_CHECK(!tokens.Verify(request, now));
-  request.headers = {{"Authorization", tokens.Sign(request, {}, NodeId("a"), now)}};
+  request.headers = {{"Authorization", tokens.Sign(request, Caller::Within(kSystemNamespace, {}),
+                                                   NodeId("a"), now)}};
   SF_CHECK(tokens.Verify(request, now));
 }
 
