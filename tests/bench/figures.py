@@ -29,7 +29,7 @@ class Figures:
             "target": target if least is None else least,
             "met": ours_median <= target if target is not None
                    else ours_median >= least if least is not None else None,
-            "runs": len(ours)})
+            "runs": len(ours), "samples": list(ours), "their_samples": list(theirs or ())})
 
     def write(self, path):
         path.parent.mkdir(parents=True, exist_ok=True)

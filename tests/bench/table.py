@@ -5,7 +5,8 @@ another commit beside them, each row has our figure divided by the other one.
 A row is {name, unit, ours, beside, theirs, ratio, target, met, runs}. `ours` and `theirs` are
 medians over `runs` runs. `beside` names what was measured for comparison in the same run. `ratio`
 is ours / theirs. `target` is the maximum for ours, or the minimum if the unit is a rate. Fields
-that do not apply are null. A suite with other columns names them: {columns, rows}.
+that do not apply are null. Rows of figures.py also have `samples` and `their_samples`, which are not
+printed. A suite with other columns names them: {columns, rows}.
 """
 
 import json
