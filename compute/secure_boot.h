@@ -10,7 +10,7 @@ namespace sf::compute {
 inline constexpr const char* kOldCertificatesProblem =
     "secure boot lacks Microsoft's certificates of 2023, so an updated Windows does not boot";
 inline constexpr const char* kOldCertificatesAdvice =
-    "create such an instance with --nvram-template, or without secure boot: see docs/windows.md";
+    "create such an instance with --nvram-template, or without secure boot: see docs/hardware.md";
 
 /// Returns whether this file of UEFI variables has only the older certificate for Windows.
 bool HasOnlyOldCertificates(const std::filesystem::path& variables);

@@ -2,6 +2,7 @@
 sf_library(sf_api
   api.cc
   body.cc
+  contents.cc
   expect.cc
   resources.cc
   router.cc
@@ -10,7 +11,9 @@ sf_library(sf_api
   auth/auth.cc
   auth/key_uses.cc
   auth/login_limit.cc
+  auth/login_log.cc
   auth/node_token.cc
+  auth/oidc.cc
   auth/sealed_claims.cc
   auth/ticket.cc
   forwarding/delegation.cc
@@ -45,6 +48,7 @@ sf_library(sf_api
   routes/ports.cc
   routes/restore.cc
   routes/snapshots.cc
+  routes/sso.cc
   routes/status.cc
   routes/uploads.cc
   routes/usage.cc

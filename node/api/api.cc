@@ -2,8 +2,19 @@
 #include "node/api/api.h"
 
 #include "node/api/resources.h"
+#include "node/base/log.h"
+#include "node/control/access/added_ssh_keys.h"
+#include "node/types/endpoints/ssh_keys.h"
 
 namespace sf::api {
+namespace {
+
+bool MayAddSshKeys(const endpoints::Operation& endpoint) {
+  return (endpoint.method == endpoints::kPost || endpoint.method == endpoints::kPut) &&
+         endpoint.form == Form::kJson && endpoint.id != endpoints::kRemoveSshKey.id;
+}
+
+}  // namespace
 
 std::vector<Route> AllRoutes() {
   RouteTable table;
@@ -17,7 +28,7 @@ std::vector<Route> AllRoutes() {
         named_images::AddRoutes, artifacts::AddRoutes,        blobs::AddRoutes,
         dry_run::AddRoutes,      apply_lock::AddRoutes,       events::AddRoutes,
         devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes,
-        restore::AddRoutes,      lab_deadlines::AddRoutes}) {
+        restore::AddRoutes,      lab_deadlines::AddRoutes,    sso::AddRoutes}) {
     add(table);
   }
   return table.routes;
@@ -28,14 +39,19 @@ Api::Api(ApiOptions options)
       router(context.auth, context.node_tokens, context.rows, context.metrics) {
   router.DelegateBy(std::bind_front(&Delegation::Try, &context.delegation));
   for (const Route& route : AllRoutes()) {
-    router.Add(
-        route,
-        [this, handler = route.handler, find_node = route.answered_by](const Call& call) -> Answer {
-          if (find_node == kAnyNode) return handler(context, call);
-          const NodeId node = TRY(find_node(context, call));
-          if (node == context.self) return handler(context, call);
-          return context.forward.To(node, call);
-        });
+    router.Add(route,
+               [this, handler = route.handler, find_node = route.answered_by,
+                may_add_ssh_keys = MayAddSshKeys(route.endpoint)](const Call& call) -> Answer {
+                 const NodeId node =
+                     find_node == kAnyNode ? context.self : TRY(find_node(context, call));
+                 Answer answer =
+                     node == context.self ? handler(context, call) : context.forward.To(node, call);
+                 if (may_add_ssh_keys && answer && answer->status == 200 &&
+                     ReadField<bool>(call.body, "dry_run") != true)
+                   log::IfFailed("recording SSH keys",
+                                 control::NoteSshKeysInRequest(context.control, call.body));
+                 return answer;
+               });
   }
   const auto& log_ins = context.auth.figures();
   context.metrics.Counter(

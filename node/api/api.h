@@ -77,12 +77,13 @@ struct Context : ApiOptions {
   NodeTokens node_tokens{self, keys};
   Forward forward{node_tokens, cluster, authorities, forwards};
   Delegation delegation{store.database, rows, forward, cluster, https};
-  KeyWatch key_watch{rows, store.namespaces};
+  KeyWatch key_watch{rows};
   Streams streams{store, self, keys, cluster, local, forward, key_watch, connect};
   Published<CachedReports> cached_reports;
   Slots arriving_uploads{forwards};
   Slots downloads{(forwards + 1) / 2};
-  Slots copies{(forwards + 3) / 4};  ///< of blobs, to other nodes
+  Slots copies{(forwards + 3) / 4};          ///< of blobs, to other nodes
+  Slots provider_calls{(forwards + 1) / 2};  ///< for single sign-on
   std::mutex receivers_mutex;
   std::map<BlobId, std::weak_ptr<const NodeId>> receivers;  ///< the node that copies each blob now
 };
@@ -98,7 +99,7 @@ struct Api {
 
   Context context;
   Router router;
-  Waits waits{router, context.rows, context.store.agent_operations, context.metrics};
+  Waits waits{router, context.rows, context.store, context.metrics};
 };
 
 }  // namespace sf::api

@@ -164,6 +164,9 @@ void AddRoutes(RouteTable& table);
 namespace snapshots {
 void AddRoutes(RouteTable& table);
 }
+namespace sso {
+void AddRoutes(RouteTable& table);
+}
 namespace status {
 void AddRoutes(RouteTable& table);
 }

@@ -12,6 +12,7 @@
 
 #include "node/api/auth/local_root.h"
 #include "node/api/body.h"
+#include "node/api/contents.h"
 #include "node/api/openapi/unknown_fields.h"
 #include "node/api/query_options.h"
 #include "node/api/rows.h"
@@ -60,9 +61,8 @@ std::optional<std::vector<std::string>> Match(const std::vector<std::string>& pa
 }
 
 bool HasLostKey(const Caller& caller, const store::Picture& rows) {
-  if (caller.key_nonce.empty()) return false;
-  const NamespaceKey* const key = rows.FindKey(caller.name_space, caller.key_name);
-  return key == nullptr || key->nonce != caller.key_nonce || Auth::HasExpired(*key);
+  return !caller.key_nonce.empty() &&
+         !Auth::IsValid(rows, caller.name_space, caller.key_name, caller.key_nonce);
 }
 
 /// Returns the caller as the events of this call record it.
@@ -194,6 +194,8 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
     auto answer = handler(call);
     if (answer && !options.shows_deleted) answer = WithoutDeleted(call, *std::move(answer));
     http::Response response = answer ? *std::move(answer) : Refuse(request, answer.error());
+    if (call.caller.read_only && response.status == 200 && route.endpoint.media_type.empty())
+      HideContents(*route.answer, response);
     const bool dry_run =
         route.request->Find("dry_run") != nullptr && ReadField<bool>(call.body, "dry_run") == true;
     // Another node may have made the change: for this call, or just before it.
@@ -251,7 +253,7 @@ Result<Caller> Router::Admit(const Route& route, const http::Request& request,
     caller.UseKey(*key);
   }
   caller = picture->WithRelations(std::move(caller));
-  if (caller.read_only && (request.method != "GET" || access == Access::kControl)) {
+  if (caller.read_only && NeedsFullKey(route.endpoint)) {
     return Fail(Code::kForbidden, "key {} is read-only", caller.key_name);
   }
   // 401 and not 403, because clients expect that here.
@@ -304,10 +306,11 @@ std::string TagOf(const Call& call) {
   if (call.rows.stale) return "";
   constexpr std::size_t kBytes = 16;
   static const std::string process = RandomHex(8);  // Each one counts its own changes.
-  return fmt::format(
-      "\"{}\"", HexDigest(fmt::format("{} {} {} {} {}", process, call.rows.picture->changes,
-                                      call.caller.name_space, call.request.path, call.body.dump()),
-                          kBytes));
+  return fmt::format("\"{}\"",
+                     HexDigest(fmt::format("{} {} {} {} {} {}", process, call.rows.picture->changes,
+                                           call.caller.name_space, call.caller.read_only,
+                                           call.request.path, call.body.dump()),
+                               kBytes));
 }
 
 http::Response NotModified(const std::string& tag) {

@@ -384,7 +384,8 @@ EventView View(const Event& event) {
           .object = event.object,
           .name = event.name,
           .name_space = event.name_space,
-          .by = event.actor.empty() ? json::object() : event.actor};
+          .by = event.actor.empty() ? json::object() : event.actor,
+          .action = event.action};
 }
 
 }  // namespace sf::api

@@ -22,20 +22,22 @@ class Waits {
  public:
   static constexpr int kMaxPerNamespace = 256;
 
-  Waits(const Router& router, store::CurrentPicture& rows,
-        const store::AgentOperationStore& operations, Metrics& metrics);
+  Waits(const Router& router, store::CurrentPicture& rows, const store::Store& store,
+        Metrics& metrics);
 
   http::Response Handle(const http::Request& request);
 
  private:
   class Waiter;
+  class Round;
+  struct Kind;
 
-  /// A request waits for one of these. The UUID of an agent is that of its instance.
+  /// What a request waits for.
   struct Subject {
-    enum class Kind : std::uint8_t { kInstance, kNetwork, kOperation, kAgent };
-    Kind kind = Kind::kInstance;
-    std::string uuid;
+    bool (Round::*goes_on)(const std::string& key) = nullptr;
+    std::string key;  ///< a UUID, or a cursor
   };
+
   struct Entry {
     Waiter* waiter = nullptr;  ///< Its destructor removes the entry.
     Subject subject;
@@ -50,7 +52,7 @@ class Waits {
 
   const Router& router_;
   store::CurrentPicture& rows_;
-  const store::AgentOperationStore& operations_;
+  const store::Store& store_;
   std::mutex mutex_;  // protects all below
   std::map<const Waiter*, Entry> entries_;
   std::uint64_t round_ = 0;

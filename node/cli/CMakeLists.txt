@@ -104,6 +104,7 @@ sf_library(sf_cli
   verbs/remove_key.cc
   verbs/run.cc
   verbs/ssh_config.cc
+  verbs/sso.cc
   verbs/status.cc
   verbs/streams.cc
   verbs/tag_selection.cc

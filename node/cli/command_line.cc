@@ -140,7 +140,8 @@ void AddAll(CLI::App& app, Parser& parser) {
   }
   app.group("Settings");
   CLI::App* const login = app.add_subcommand(
-      "login", "Log in to a cluster, and save the key and all nodes in ~/.shakenfist.");
+      "login",
+      "Log in to a cluster with a key or single sign-on, and save the login in ~/.shakenfist.");
   login
       ->add_option("url", parser.line.login_url,
                    "API URL, like https://192.0.2.11:13000; separate several with commas")
@@ -171,11 +172,12 @@ void AddGuestCommands(const Parser& parser) {
   }
 }
 
-/// Reads a key that was given as "-".
-Result<std::string> ReadKey() {
-  std::string key = WithoutLineEnd(ReadHiddenLine("Key: "));
-  if (key.empty()) return Fail(Code::kInvalid, "no key on standard input");
-  return key;
+/// Reads a secret that was given as "-".
+Result<std::string> ReadSecret(const Parameter& parameter) {
+  const bool is_key = parameter.Key() == "key";
+  std::string secret = WithoutLineEnd(ReadHiddenLine(is_key ? "Key: " : "Secret: "));
+  if (!secret.empty()) return secret;
+  return Fail(Code::kInvalid, "no {} on standard input", is_key ? "key" : "secret");
 }
 
 /// Returns the value of a switch that was given, as in --confirm or --confirm=false.
@@ -210,7 +212,8 @@ Result<Arguments> Collect(const Options& options, const std::vector<std::string>
     }
     auto& values = arguments[parameter->Key()];
     values = option->results();
-    if (parameter->type == Type::kSecret && values.back() == "-") values.back() = TRY(ReadKey());
+    if (parameter->type == Type::kSecret && values.back() == "-")
+      values.back() = TRY(ReadSecret(*parameter));
   }
   return arguments;
 }

@@ -85,6 +85,7 @@ Result<void> Finish(ApiClient& client, const Verb& verb, const Target& target, S
   std::string response = std::exchange(text, "");
   Result<void> finished;
   if (verb.finish != nullptr) finished = verb.finish(client, target.given, response);
+  if (!finished && response.empty()) return finished;
   auto output = Present(client, verb.view, style, response);
   if (finished) {
     text = TRY(std::move(output));

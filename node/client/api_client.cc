@@ -337,7 +337,8 @@ bool ApiClient::IsTooOldFor(const Outgoing& call) const {
 
 Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
   const bool fresh = token_.empty();
-  if (fresh) TRY(LogIn());
+  // Without a key, only public endpoints answer.
+  if (fresh && !(settings_.key.empty() && settings_.local.empty())) TRY(LogIn());
   if (call.endpoint == nullptr) return "";
   if (IsTooOldFor(call)) return TooOld(settings_.url);
   auto response = Send(call);
@@ -396,6 +397,7 @@ Result<void> ApiClient::LogIn() {
   }
   release_ = session.release;
   nodes_ = session.nodes;
+  is_read_only_ = session.read_only;
   if (listener_.logged_in) listener_.logged_in(settings_, {nodes_, AskForAuthorities()});
   return {};
 }

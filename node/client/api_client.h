@@ -141,6 +141,8 @@ class ApiClient {
   const std::string& name_space() const { return acting_.empty() ? settings_.name_space : acting_; }
   /// The URLs of all nodes that were up at the last login.
   const std::vector<std::string>& nodes() const { return nodes_; }
+  /// Whether the last login was with a read-only key.
+  bool is_read_only() const { return is_read_only_; }
   const Settings& settings() const { return settings_; }
   const Listener& listener() const { return listener_; }
   std::chrono::seconds patience() const { return settings_.patience; }
@@ -188,6 +190,7 @@ class ApiClient {
   std::set<std::string> looked_up_;  ///< by NameForeignOwner()
   std::string token_;
   std::vector<std::string> nodes_;
+  bool is_read_only_ = false;
   std::string release_;             ///< of the present node
   bool hurried_ = false;            ///< other nodes have not been tried yet
   std::optional<Error> untrusted_;  ///< A node's certificate was rejected during this call.

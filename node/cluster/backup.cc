@@ -213,16 +213,20 @@ Result<BackupHead> CheckRestorable(const Config& config, std::FILE* file) {
   return head;
 }
 
-Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace) {
+Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace,
+                                 const BackupFilter& keeps) {
   const BackupStream file = TRY(OpenBackup(source));
   BackupHead head = TRY(CheckRestorable(config, file.get()));
   store::Database database(ToPatientOptions(config));
   const store::SettingValues kept = ReadKeptSettings(config, database, head.cluster_id);
   BackupReader reader(file.get());
   TRY(reader.Begin());
-  const auto loaded =
-      store::Load(database, head.schema, replace, [&reader] { return reader.Next(); });
-  if (!loaded) return tl::unexpected(loaded.error());
+  const auto next_kept = [&] {
+    auto part = reader.Next();
+    while (keeps && part && *part && !keeps(head, **part)) part = reader.Next();
+    return part;
+  };
+  TRY(store::Load(database, head.schema, replace, next_kept));
   TRY(WriteKeptSettings(config, database, kept));
   return head;
 }

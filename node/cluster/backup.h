@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -32,8 +33,12 @@ Result<BackupStream> OpenBackup(const std::string& source);
 /// Checks that a backup is whole, and that this node can use it. Rewinds the file.
 Result<BackupHead> CheckRestorable(const Config& config, std::FILE* file);
 
+/// Gets each part of a backup in order, may change a row, and returns false to leave it out.
+using BackupFilter = std::function<bool(const BackupHead&, nlohmann::json& part)>;
+
 /// Restores a backup from a file or standard input. Checks the whole backup before anything is
 /// changed, then calls store::Load(). `replace`: existing tables may be deleted.
-Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace);
+Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace,
+                                 const BackupFilter& keeps = {});
 
 }  // namespace sf

@@ -30,6 +30,7 @@ sf_library(sf_commands
   backup/node_files.cc
   backup/restore.cc
   backup/revive.cc
+  backup/revoked_access.cc
   backup/save.cc
   rotate_secrets.cc
   restart_check.cc

@@ -125,7 +125,7 @@ Result<void> CheckNothingToSalvage(const Config& config, const store::Store& sto
       return InField("force",
                      Fail(Code::kConflict,
                           "{} is damaged, and no node has a good replica. Repair or salvage it as "
-                          "docs/integrity.md shows; or accept the loss with --force",
+                          "docs/backups.md shows; or accept the loss with --force",
                           file.string()));
     }
   }

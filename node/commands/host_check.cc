@@ -167,7 +167,7 @@ std::vector<Finding> CheckDatabase(const Config& config) {
   const auto nodes = store->nodes.List().value_or(std::vector<NodeRecord>());
   if (const auto same = CheckArchitecture(store->cluster, config.guest_architecture);
       !same && same.error().code == Code::kConflict) {
-    return {{"cluster", Verdict::kFailed, same.error().message, "see docs/arm64.md"}};
+    return {{"cluster", Verdict::kFailed, same.error().message, "see docs/installation.md#arm64"}};
   }
   auto [settings, advice] = store::CheckServerSettings(store->database, ToDatabaseOptions(config));
   return {{"MySQL", Verdict::kOk, rows->front().Text(0), ""},
@@ -250,7 +250,7 @@ std::vector<Finding> CheckHardware(const Config& config) {
                         fmt::format("{} is not offered: {}", device.Title(), device.problem),
                         device.problem == lack
                             ? kLines
-                            : "see docs/devices.md; another slot may have a better IOMMU group"});
+                            : "see docs/hardware.md; another slot may have a better IOMMU group"});
   }
   if (!compute::PlatformOf(hardware.architecture).WhyNot(compute::Feature::kWindows).empty())
     return findings;

@@ -116,7 +116,7 @@ Result<void> VerifyStoredFiles(const fs::path& storage) {
   const std::size_t left = unchecked + ReportRepairs(storage, damaged);
   std::fflush(stdout);
   if (left == 0) return {};
-  return Fail(Code::kCorrupt, "damaged or unreadable files: {}; see docs/integrity.md", left);
+  return Fail(Code::kCorrupt, "damaged or unreadable files: {}; see docs/backups.md", left);
 }
 
 }  // namespace

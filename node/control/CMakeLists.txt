@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Decides and stores each change. The HTTP API and the keeper of groups call it.
 sf_library(sf_control
+  access/added_ssh_keys.cc
   access/apply_lock.cc
   access/cleaning.cc
   access/keys.cc
   access/lab_deadlines.cc
   access/namespaces.cc
+  access/people.cc
   context.cc
   differences.cc
   dry_run.cc

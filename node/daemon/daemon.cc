@@ -281,14 +281,26 @@ Result<void> Daemon::Run() {
   // The workers may have dropped the job of Stop(), or run another heartbeat after it.
   if (stopping_) networks_.voice.OnStop();
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
-  if (const auto rows = core_.rows.Fresh())
+  if (const auto rows = core_.rows.Fresh()) {
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
-  log::IfFailed("saving the rows", saved_rows_.Save(*core_.rows.Last()));
+    const auto when_all_are_due = api::LoginLog::Clock::now() + api::LoginLog::kFailurePeriod;
+    log::IfFailed("recording logins",
+                  front_.api.context.auth.logins().Save(core_.store->events, when_all_are_due));
+  }
+  log::IfFailed("saving the rows", SaveRows());
   if (fatal_) return tl::unexpected(EndWith(*fatal_));
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);
   }
   return {};
+}
+
+// The rows of an empty or a foreign database must not replace the last ones of this cluster, which
+// a restore and a start without the database rely on.
+Result<void> Daemon::SaveRows() {
+  const auto rows = core_.rows.Last();
+  if (rows->cluster.id != core_.cluster_id) return {};
+  return saved_rows_.Save(*rows);
 }
 
 void Daemon::Stop(Ending ending) {

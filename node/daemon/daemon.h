@@ -74,6 +74,7 @@ class Daemon {
   Result<void> BackUpDaily();         // It runs on a worker.
   Result<void> RequestDueSnapshot();  // It runs on a worker.
   Result<void> BringBooksUpToDate();  // It runs on a worker.
+  Result<void> SaveRows();
 
   bool IsRotationUnfinished() const;
 

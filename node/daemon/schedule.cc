@@ -118,8 +118,13 @@ void Daemon::AddDatabaseJobs() {
   api::KeyUses& key_uses = front_.api.context.auth.uses();
   jobs_.Every(10s, {.name = "use of keys", .when = [&key_uses] { return key_uses.HasUnsaved(); }},
               [this, &key_uses] { return key_uses.Save(core_.store->grants); });
-  saving_job_ = &jobs_.Every(10s, {.name = "saving the rows"},
-                             [this] { return saved_rows_.Save(*core_.rows.Last()); });
+  api::LoginLog& logins = front_.api.context.auth.logins();
+  using LoginClock = api::LoginLog::Clock;
+  jobs_.Every(
+      3s,
+      {.name = "events of logins", .when = [&logins] { return logins.HasDue(LoginClock::now()); }},
+      [this, &logins] { return logins.Save(core_.store->events, LoginClock::now()); });
+  saving_job_ = &jobs_.Every(10s, {.name = "saving the rows"}, [this] { return SaveRows(); });
   jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = &health::kBackupMissing},
               [this] { return BackUpDaily(); });
 }
@@ -165,7 +170,7 @@ void Daemon::AddJobs() {
   PeriodicJob& certificates =
       jobs_.Every(60s, {.name = "certificates"}, [this] { return RefreshCertificates(); });
   core_.loop.OnSignal(SIGHUP, [&certificates] { certificates.Begin(); });
-  jobs_.Every(api::KeyWatch::kPeriod, {.name = "deleted keys"},
+  jobs_.Every(api::KeyWatch::kPeriod, {.name = "streams of ended keys"},
               WithoutResult([this] { front_.api.context.key_watch.Sweep(); }));
   jobs_.Every(1s, {.name = "members", .when = [this] { return networks_.voice.EndsSoon(); }},
               WithoutResult([this] { networks_.voice.Prolong(*core_.view()); }));

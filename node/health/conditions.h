@@ -184,7 +184,7 @@ inline constexpr Condition kFilesDamaged{
     .name = "FilesDamaged",
     .remedy =
         "`sudo sf-node verify` on that node lists them all. Start a node with a good replica, "
-        "upload the same file, restore a backup, or salvage them: see docs/integrity.md."};
+        "upload the same file, restore a backup, or salvage them: see docs/backups.md."};
 
 inline constexpr Condition kBlobsOutOfReach{
     .name = "BlobsOutOfReach",

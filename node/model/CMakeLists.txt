@@ -7,6 +7,7 @@ sf_library(sf_model
   interface.cc
   network_advice.cc
   node_record.cc
+  person.cc
   snapshot.cc
   snapshot_schedule.cc
   lan.cc)

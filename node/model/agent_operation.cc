@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/model/agent_operation.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "node/base/json_text.h"
@@ -65,6 +67,26 @@ json SetPasswordCommand(const std::string& user, const std::string& hash) {
 std::string PasswordSetBy(const AgentOperation& operation, const json& results) {
   const bool has_succeeded = results.is_object() && results.value("/0/result"_json_pointer, false);
   return has_succeeded ? TextAt(operation.commands.at(0), "password_hash") : "";
+}
+
+std::string ProgramOf(const AgentOperation& operation) {
+  constexpr std::string_view kBlanks = " \t\n";
+  constexpr std::string_view kPathLetters =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._+-";
+  constexpr std::size_t kMaxLength = 255;
+  // Scripts begin with these words of the shell, which name no program.
+  constexpr auto kShellWords =
+      std::to_array<std::string_view>({".", "case", "cd", "eval", "exec", "export", "for", "if",
+                                       "set", "trap", "umask", "until", "while"});
+  if (operation.commands.empty()) return "";
+  const std::string line = TextAt(operation.commands[0], "commandline");
+  std::string_view word = line;
+  Skip(word, kBlanks);
+  word = word.substr(0, word.find_first_of(kBlanks));
+  const bool is_path = word.size() <= kMaxLength &&
+                       word.find_first_not_of(kPathLetters) == std::string_view::npos &&
+                       std::ranges::count(kShellWords, word) == 0;
+  return is_path ? std::string(word) : "";
 }
 
 bool HasInput(const AgentOperation& operation) {

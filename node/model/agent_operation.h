@@ -50,6 +50,10 @@ nlohmann::json SetPasswordCommand(const std::string& user, const std::string& ha
 /// The hash of the password that an operation with these `results` has set; empty if there is none.
 std::string PasswordSetBy(const AgentOperation& operation, const nlohmann::json& results);
 
+/// The first word of the command line that it executes, if that is a plain path, or else an empty
+/// text. Any other part of the line may be a secret.
+std::string ProgramOf(const AgentOperation& operation);
+
 /// Whether the operation was created with bytes for the guest.
 bool HasInput(const AgentOperation& operation);
 /// Whether it is a ReadFileCommand().

@@ -26,7 +26,7 @@ inline constexpr const char* kLimited[] = {"cpus",      "memory",   "disk",   "i
 inline constexpr const char* kChildCount = "namespaces";
 
 /// A key as it is stored: only the hash of the secret. Every token made with the key contains the
-/// nonce, so replacing or deleting the key ends its tokens.
+/// nonce, so replacing or deleting the key ends its tokens. For a person, see person.h.
 struct NamespaceKey {
   std::string name;
   std::string hash;

@@ -17,7 +17,7 @@ struct Placement {
     std::string why;  ///< for people
   };
   std::vector<Choice> ranked;  ///< never empty
-  nlohmann::json reasons;      ///< of all nodes, for programs: see docs/placement.md
+  nlohmann::json reasons;      ///< of all nodes, for programs: see docs/reference.md
 };
 
 /// An instance that another one may want to be near, or not.

@@ -18,7 +18,7 @@ enum class PowerRequest : std::uint8_t {
   kUnpause,
 };
 
-/// These are the names in POST /instances/{ref}/NAME, and in events.
+/// These are the names in POST /instances/{ref}/NAME.
 constexpr auto NamesOf(PowerRequest /*any*/) {
   return std::to_array<Named<PowerRequest>>({{PowerRequest::kPowerOn, "poweron"},
                                              {PowerRequest::kPowerOff, "poweroff"},

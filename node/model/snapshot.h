@@ -90,7 +90,7 @@ struct NamedSnapshot {
 };
 
 /// Returns those of `all` that a schedule no longer keeps. `all` has the snapshots of one lineage,
-/// the oldest first. One that is under way counts as complete.
+/// the oldest first. The newest counts as complete while its node still copies it.
 std::vector<NamedSnapshot> DisplacedFrom(const std::vector<NamedSnapshot>& all, std::int64_t keep);
 
 /// Returns the size of the files that only the `displaced` ones of `all` need. `kept` stays, too.

@@ -13,6 +13,7 @@
 #include "node/reconcile/instances/checkpoint_record.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 
 namespace sf::reconcile {
 namespace {
@@ -140,18 +141,13 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
   TRY(ForgetCheckpoint({storage_ / "instances", fate.instance_}));
   if (fate.has_expired_) {
     TRY(lost_found_.AddExpiredInstance(fate.instance_.value));
-    (void)store_.events.Add(
-        {.object_type = "instance",
-         .object = fate.instance_.value,
-         .message = fmt::format(
-             "its disks stay in lost-found on node {} for a day, unless it needs the space",
-             self_)});
+    (void)store_.events.Add({Action::kDisksKept, fate.instance_, {{"node", self_.value}}});
     return {};
   }
   const LostEntry entry =
       TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_, fate.undo_until_));
   if (entry.is_for_undo) return {};
-  Announce(entry, "set aside in lost-found, because " + fate.reason_);
+  Announce(entry, fate.reason_);
   return RecordLostDisks();
 }
 
@@ -169,7 +165,7 @@ Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
     // An older tombstone is about an earlier upload of the same bytes.
     if (TRY(store::HasTombstone(store_.database, sha256, age.count()))) continue;
     if (const auto entry = lost_found_.AddBlob(sha256, kNoRowReason)) {
-      Announce(*entry, "set aside in lost-found, because " + entry->reason);
+      Announce(*entry, entry->reason);
     } else {
       log::Warn("a blob cannot be set aside sha256={} error={}", sha256, entry.error().message);
       staying.insert(sha256);
@@ -224,7 +220,7 @@ Result<void> Disposal::PutBack(const InstanceId& id) {
   std::erase_if(entries, [&](const LostEntry& entry) { return entry.object != id.value; });
   if (entries.empty() || Exists(storage_ / "instances" / id.value)) return {};
   TRY(lost_found_.PutBack(entries.back()));
-  Announce(entries.back(), "put back from lost-found");
+  Announce(entries.back(), std::nullopt);
   return {};
 }
 
@@ -239,7 +235,7 @@ Result<bool> Disposal::PutBackBlobs() {
   for (const LostEntry& entry : entries) {
     TRY(lost_found_.PutBack(entry));
     lists_blobs_ = true;
-    Announce(entry, "put back from lost-found");
+    Announce(entry, std::nullopt);
   }
   return !entries.empty();
 }
@@ -298,18 +294,17 @@ Result<bool> Disposal::NoteBlobName(const std::string& sha256) const {
   return true;
 }
 
-void Disposal::Announce(const LostEntry& entry, const std::string& message) const {
-  const std::string text =
-      fmt::format("{} {} {}", entry.is_instance ? "the disks of" : "the file of",
-                  entry.plate.name.empty() ? entry.object : entry.plate.name,
-                  (entry.is_instance ? "were " : "was ") + message);
-  log::Warn("{} id={}", text, entry.id);
+void Disposal::Announce(const LostEntry& entry, const std::optional<std::string>& reason) const {
+  const Action of_disks = reason ? Action::kDisksSetAside : Action::kDisksPutBack;
+  const Action of_file = reason ? Action::kFileSetAside : Action::kFilePutBack;
+  NewEvent event{
+      entry.is_instance ? of_disks : of_file,
+      self_,
+      {{"id", entry.id}, {"name", entry.plate.name.empty() ? entry.object : entry.plate.name}}};
+  if (reason) event.extra["reason"] = *reason;
+  log::Warn("{} id={}", MessageOf(event.action, event.extra), entry.id);
   // If an event is lost, the log and the metric remain.
-  const auto add_event = [&](const char* type, const std::string& object) {
-    (void)store_.events.Add(
-        {.object_type = type, .object = object, .message = text, .extra = {{"id", entry.id}}});
-  };
-  add_event("node", self_.value);
+  (void)store_.events.Add(event);
   if (!entry.is_instance) return;
   // By the instance's name, its owner finds the events of the successor.
   std::string told = entry.object;
@@ -322,7 +317,8 @@ void Disposal::Announce(const LostEntry& entry, const std::string& message) cons
         fmt::format("{}/{}", spec.name_space, spec.name) == entry.plate.name;
     if (spec.replaces.value == entry.object || is_later_successor) told = id.value;
   }
-  add_event("instance", told);
+  event.object = InstanceId(told);
+  (void)store_.events.Add(event);
 }
 
 Result<void> ReapUploads(const NodeId& self, store::UploadStore& uploads,

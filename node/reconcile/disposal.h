@@ -121,7 +121,8 @@ class Disposal {
   Result<DiskFate> DecideWithoutRow(const store::FreshRows& rows, const InstanceId& id) const;
   /// Returns false if the blob may still get a name.
   Result<bool> NoteBlobName(const std::string& sha256) const;
-  void Announce(const images::LostEntry& entry, const std::string& message) const;
+  /// `reason` tells why it was set aside. Without one, it was put back.
+  void Announce(const images::LostEntry& entry, const std::optional<std::string>& reason) const;
 
   const NodeId self_;
   const std::filesystem::path storage_;

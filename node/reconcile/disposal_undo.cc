@@ -30,7 +30,7 @@ Result<void> Disposal::EndUndo(const InstanceId& old) {
   for (const images::LostEntry& entry : entries) {
     if (!entry.is_for_undo) continue;
     TRY(was_wished ? lost_found_.Delete(entry) : lost_found_.Keep(entry, reason));
-    if (!was_wished) Announce(entry, "set aside in lost-found, because " + reason);
+    if (!was_wished) Announce(entry, reason);
   }
   return was_wished ? Result<void>() : RecordLostDisks();
 }

@@ -50,7 +50,7 @@ bool MayBeBuilt(const Instance& instance, const Actual& actual) {
 }
 
 /// For the instances that have something on this host, but no row.
-void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action>& actions) {
+void PlanStrays(const Desired& desired, const Actual& actual, std::vector<PlannedAction>& actions) {
   std::set<InstanceId> strays = actual.folders;
   for (const auto& [id, domain] : actual.domains) strays.insert(id);
   for (const Instance& instance : desired.instances) strays.erase(instance.uuid);
@@ -74,7 +74,7 @@ void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action
   }
 }
 
-void PlanUndos(const Desired& desired, const Actual& actual, std::vector<Action>& actions) {
+void PlanUndos(const Desired& desired, const Actual& actual, std::vector<PlannedAction>& actions) {
   std::set<InstanceId> ended = actual.for_undo;
   for (const Instance& instance : desired.instances) {
     ended.erase(instance.uuid);
@@ -94,7 +94,7 @@ void PlanUndos(const Desired& desired, const Actual& actual, std::vector<Action>
 
 /// For a built instance: its domain should exist, and its row should have the domain's state.
 void PlanBuilt(const Instance& instance, const Desired& desired, const Actual& actual,
-               std::vector<Action>& actions) {
+               std::vector<PlannedAction>& actions) {
   PowerFacts facts{.row_is_stale = desired.is_stale};
   if (actual.domains.contains(instance.uuid)) facts.domain = actual.domains.at(instance.uuid);
   if (facts.domain && std::ranges::count(instance.interfaces, "initial", &Interface::state) > 0) {
@@ -106,8 +106,8 @@ void PlanBuilt(const Instance& instance, const Desired& desired, const Actual& a
 }
 
 /// Stale rows are only used to start guests again whose disks are here.
-std::vector<Action> PlanWithoutDatabase(const Desired& desired, const Actual& actual) {
-  std::vector<Action> actions;
+std::vector<PlannedAction> PlanWithoutDatabase(const Desired& desired, const Actual& actual) {
+  std::vector<PlannedAction> actions;
   for (const Instance& instance : desired.instances) {
     if (actual.folders.contains(instance.uuid)) PlanBuilt(instance, desired, actual, actions);
   }
@@ -116,9 +116,9 @@ std::vector<Action> PlanWithoutDatabase(const Desired& desired, const Actual& ac
 
 }  // namespace
 
-std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
+std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual) {
   if (desired.is_stale) return PlanWithoutDatabase(desired, actual);
-  std::vector<Action> actions;
+  std::vector<PlannedAction> actions;
   for (const NeededImage& image : desired.images) {
     if (IsLeftToVerification(image.url, desired, actual)) continue;
     if (!image.recorded || !actual.images.contains(image.url)) {

@@ -117,15 +117,15 @@ struct TakeSnapshots {
   auto operator<=>(const TakeSnapshots&) const = default;
 };
 
-using Action = std::variant<FetchImage, VerifyRestore, BuildInstance, PowerStep, PlugInterfaces,
-                            RemoveInstance, RetireInstance, TakeBackInstance, PutBackDisks, EndUndo,
-                            TakeSnapshots>;
+using PlannedAction = std::variant<FetchImage, VerifyRestore, BuildInstance, PowerStep,
+                                   PlugInterfaces, RemoveInstance, RetireInstance, TakeBackInstance,
+                                   PutBackDisks, EndUndo, TakeSnapshots>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.
 ///
 /// Both arguments must be complete: a row that could not be read would look like a deleted one.
-std::vector<Action> Plan(const Desired& desired, const Actual& actual);
+std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual);
 
 /// Whether an action waits for something that sends no hint: a step of another node, or a time.
 bool IsWaiting(const Desired& desired, const Actual& actual);

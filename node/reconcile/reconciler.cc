@@ -78,7 +78,7 @@ Ending EndingOf(const RemoveInstance& remove) {
 }
 
 /// Whether `action` removes an instance that has no row.
-bool IsForStray(const Action& action) {
+bool IsForStray(const PlannedAction& action) {
   const auto* const remove = std::get_if<RemoveInstance>(&action);
   return remove != nullptr && !remove->has_row;
 }
@@ -173,7 +173,7 @@ Result<void> Reconciler::RemoveStrays() {
   const Actual actual = TRY(Look());
   const auto rows = TRY(rows_.Fresh());
   Result<void> all;
-  for (const Action& action : Compare(*rows, actual).actions) {
+  for (const PlannedAction& action : Compare(*rows, actual).actions) {
     if (!IsForStray(action)) continue;
     const auto& stray = std::get<RemoveInstance>(action);
     if (auto removed = builder_.Remove(stray.id, EndingOf(stray)); !removed)
@@ -222,7 +222,8 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   StopOverdueSnapshots(found->desired);
   std::vector<Job> jobs;
   std::set<std::string> keys;
-  for (const Action& action : found->actions) keys.insert(jobs.emplace_back(JobFor(action)).key);
+  for (const PlannedAction& action : found->actions)
+    keys.insert(jobs.emplace_back(JobFor(action)).key);
   for (JobPlaces* const kind : {&builds_, &short_jobs_, &fetches_, &snapshots_})
     kind->KeepOnly(keys);
   steps_.KeepOnly(keys);
@@ -298,7 +299,7 @@ Reconciler::Job Reconciler::VerificationJob(const InstanceId& id) {
   return Job{"verify", &fetches_, id.value, verify};
 }
 
-Reconciler::Job Reconciler::JobFor(const Action& action) {
+Reconciler::Job Reconciler::JobFor(const PlannedAction& action) {
   const Overloaded job_for{
       [this](const FetchImage& fetch) {
         return Job{"fetch", &fetches_, FetchKey(fetch.url),

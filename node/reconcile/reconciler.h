@@ -110,8 +110,8 @@ class Reconciler {
   struct Comparison {
     Desired desired;
     Actual actual;
-    std::vector<Action> actions;  ///< that close the difference
-    bool waits = false;           ///< see IsWaiting()
+    std::vector<PlannedAction> actions;  ///< that close the difference
+    bool waits = false;                  ///< see IsWaiting()
   };
 
   /// An action, as it is given to a worker.
@@ -132,7 +132,7 @@ class Reconciler {
   void OnNoPlan(const Error& error);
   /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
   void StopOverdueSnapshots(const Desired& desired);
-  Job JobFor(const Action& action);
+  Job JobFor(const PlannedAction& action);
   Job PowerJob(const PowerStep& step);
   Job VerificationJob(const InstanceId& id);
   Job SnapshotJob(const TakeSnapshots& take);

@@ -13,6 +13,7 @@ sf_library(sf_store
   access/namespace_keys.cc
   access/namespace_limits.cc
   access/namespace_store.cc
+  access/people_store.cc
   cache/current_picture.cc
   cache/node_use.cc
   cache/picture.cc
@@ -22,6 +23,7 @@ sf_library(sf_store
   cache/urgent_change.cc
   database_move.cc
   dump.cc
+  event_feed.cc
   event_store.cc
   expiry_pause.cc
   key_ranges.cc

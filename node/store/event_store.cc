@@ -13,10 +13,12 @@
 #include "node/base/uuid.h"
 #include "node/store/nodes/node_store.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 
 using nlohmann::json;
+using std::string_view_literals::operator""sv;
 
 namespace {
 
@@ -37,34 +39,80 @@ json ScalarsOf(const json& object) {
   return scalars;
 }
 
+/// The texts in `extra` need the same care as the message that quotes them.
+json StorableExtra(json extra) {
+  for (json& value : extra) {
+    if (value.is_string()) value = Storable(value.get_ref<const std::string&>());
+  }
+  return extra;
+}
+
+std::string StorableMessage(const NewEvent& event) {
+  return Storable(MessageOf(event.action, StorableExtra(event.extra)));
+}
+
 /// Returns whether more events may have to go. It counts only up to `most`, because counting all
 /// can take longer than a statement may.
 Result<bool> TrimBatch(Database& database, const std::string& name_space, std::int64_t most) {
-  const auto newest =
-      TRY(database.Query("SELECT id FROM events FORCE INDEX (by_namespace) WHERE namespace = ?"
-                         " ORDER BY namespace_born DESC, id DESC LIMIT 1 OFFSET ?",
-                         name_space, most));
-  if (newest.empty()) return false;
-  const auto of_objects = TRY(database.Execute(
-      "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_namespace)"
-      " WHERE namespace = ? AND id <= ? AND object_type <> 'namespace' LIMIT ?) old USING (id)",
-      name_space, newest[0].Integer(0), kTrimBatch));
-  const auto of_itself = TRY(database.Execute(
-      "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_object)"
-      " WHERE object_type = 'namespace' AND object = ? ORDER BY id DESC LIMIT ? OFFSET ?) old"
-      " USING (id)",
-      name_space, kTrimBatch, most));
-  return std::max(of_objects, of_itself) == kTrimBatch;
+  constexpr std::string_view kIsNoLogin = "COALESCE(action, '') NOT LIKE 'login.%'";
+  const auto first_beyond = [&](std::string_view counted) {
+    return database.Query(
+        fmt::format("SELECT id FROM events FORCE INDEX (by_namespace) WHERE namespace = ? AND {}"
+                    " ORDER BY namespace_born DESC, id DESC LIMIT 1 OFFSET ?",
+                    counted),
+        name_space, most);
+  };
+  if (TRY(first_beyond("TRUE")).empty()) return false;  // This reads only the index.
+  std::int64_t removed = 0;
+  for (const std::string_view kind :
+       {"action = 'login.succeeded'"sv, "action = 'login.failed'"sv, kIsNoLogin}) {
+    const auto of_itself = TRY(database.Execute(
+        fmt::format("DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_object)"
+                    " WHERE object_type = 'namespace' AND object = ? AND {} ORDER BY id DESC LIMIT "
+                    "? OFFSET ?) old"
+                    " USING (id)",
+                    kind),
+        name_space, kTrimBatch, most));
+    removed = std::max(removed, of_itself);
+  }
+  for (const Row& newest : TRY(first_beyond(kIsNoLogin))) {
+    const auto of_objects = TRY(database.Execute(
+        "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_namespace)"
+        " WHERE namespace = ? AND id <= ? AND object_type <> 'namespace' LIMIT ?) old USING (id)",
+        name_space, newest.Integer(0), kTrimBatch));
+    removed = std::max(removed, of_objects);
+  }
+  return removed == kTrimBatch;
+}
+
+/// Limits the IDs by the times of `filter`, so that a list does not scan the events of other times.
+/// Returns false if there is no event.
+Result<bool> LimitIds(Database& database, const EventFilter& filter, Where& where) {
+  const auto limit = [&](std::string_view select, std::optional<std::int64_t> time,
+                         std::string_view condition) -> Result<bool> {
+    if (!time) return true;
+    const Row bound = TRY(database.Query(select, *time)).at(0);
+    where.And(condition, std::optional(bound.Integer(0)));
+    return !bound.IsNull(0);
+  };
+  if (!TRY(limit("SELECT MIN(id) FROM (SELECT id FROM events WHERE timestamp >= ?"
+                 " ORDER BY timestamp LIMIT 100) e",
+                 filter.since, "id >= ?")))
+    return false;
+  return limit(
+      "SELECT MAX(id) FROM (SELECT id FROM events WHERE timestamp < ?"
+      " ORDER BY timestamp DESC LIMIT 100) e",
+      filter.until, "id <= ?");
 }
 
 }  // namespace
 
-Result<void> EventStore::Add(const Event& event) {
+Result<void> EventStore::Add(const NewEvent& event) {
   return database_.OnOneConnection<void>(
       [&](Session& session) -> Result<void> { return Add(session, event); });
 }
 
-Result<void> EventStore::Add(Session& session, const Event& event) {
+Result<void> EventStore::Add(Session& session, const NewEvent& event) {
   // For each type of object: a query for its namespace and name.
   static const std::map<std::string, std::string> kOwners = {
       {"instance", "namespace, name FROM instances WHERE uuid = ?"},
@@ -78,7 +126,8 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
        "artifacts WHERE uuid = ?"},
       {"namespace", "name AS namespace, name FROM namespaces WHERE name = ?"},
       {"node", "'' AS namespace, name FROM nodes WHERE name = ?"}};
-  json extra = event.extra;
+  const ActionSpec& action = SpecOf(event.action);
+  json extra = StorableExtra(event.extra);
   if (!RequestScope::Id().empty()) extra["request_id"] = RequestScope::Id();
   // The reasons for a placement repeat each node many times.
   std::string plain = JsonText(extra);
@@ -87,16 +136,16 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
     to_compress = std::exchange(plain, JsonText(ScalarsOf(extra)));
   TRY(session.Execute(
       fmt::format(
-          "INSERT INTO events (object_type, object, timestamp, type, node, duration, message, "
-          "extra, compressed_extra, actor, namespace,"
-          " namespace_born, name) SELECT ?, ?, UNIX_TIMESTAMP(NOW(6)), ?, ?, ?, ?, ?, "
-          "COMPRESS(?), ?, COALESCE(n.name, ''), n.born,"
+          "INSERT INTO events (object_type, object, timestamp, action, type, node, duration,"
+          " message, extra, compressed_extra, actor, namespace, namespace_born, name)"
+          " SELECT ?, ?, UNIX_TIMESTAMP(NOW(6)), ?, ?, ?, ?, ?, ?,"
+          " COMPRESS(?), ?, COALESCE(n.name, ''), n.born,"
           " COALESCE(LEFT(o.name, 255), '') FROM (SELECT 1) one LEFT JOIN (SELECT {}) o ON TRUE"
           " LEFT JOIN namespaces n ON n.name = o.namespace",
-          kOwners.at(event.object_type)),
-      event.object_type, event.object, event.type, self_,
-      event.duration_s ? Parameter(*event.duration_s) : Parameter(nullptr), Storable(event.message),
-      plain, to_compress, PresentActor(), event.object));
+          kOwners.at(event.object.type)),
+      event.object.type, event.object.key, action.name, action.type, self_,
+      event.duration_s ? Parameter(*event.duration_s) : Parameter(nullptr), StorableMessage(event),
+      plain, to_compress, PresentActor(), event.object.key));
   return {};
 }
 
@@ -107,6 +156,9 @@ Result<std::vector<Event>> EventStore::List(const EventFilter& filter) const {
   if (filter.name_space) {
     key = filter.type ? "by_namespace_type" : "by_namespace";
     where.And("namespace = ?", filter.name_space);
+  }
+  // An administrator's follower also gets the end of a namespace whose name is in use again.
+  if (filter.name_space && !(filter.window && filter.also_deleted)) {
     const auto born = TRY(database_.Query(
         filter.also_deleted
             ? "SELECT CAST(MAX(namespace_born) AS CHAR) FROM events WHERE namespace = ?"
@@ -125,24 +177,26 @@ Result<std::vector<Event>> EventStore::List(const EventFilter& filter) const {
     where.And("name = ?", filter.name);
   }
   if (filter.object) key = filter.type ? "by_type" : "by_object";
-  if (filter.since) {
-    const auto first =
-        TRY(database_.Query("SELECT MIN(id) FROM (SELECT id FROM events WHERE timestamp >= ? ORDER "
-                            "BY timestamp LIMIT 100) e",
-                            *filter.since));
-    if (first.at(0).IsNull(0)) return std::vector<Event>();
-    where.And("id >= ?", std::optional(first[0].Integer(0)));
+  if (filter.window) {
+    key = "by_position";
+    where.And("position > ?", std::optional(filter.window->after));
+    where.And("position <= ?", std::optional(filter.window->last));
+  } else if (!TRY(LimitIds(database_, filter, where))) {
+    return std::vector<Event>();
   }
   where.And("object_type = ?", filter.object_type);
   where.And("object = ?", filter.object);
   where.And("type = ?", filter.type);
   where.And("timestamp >= ?", filter.since);
+  where.And("timestamp < ?", filter.until);
   where.And("id < ?", filter.before);
+  where.AndIn("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.namespace'))", filter.by);
+  where.And("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.key')) = ?", filter.by_key);
   where.values.emplace_back(filter.limit);
-  return SelectRecords<Event>(
-      database_, "e",
-      fmt::format("events e FORCE INDEX ({}) WHERE {} ORDER BY id DESC LIMIT ?", key, where.sql),
-      where.values);
+  return SelectRecords<Event>(database_, "e",
+                              fmt::format("events e FORCE INDEX ({}) WHERE {} ORDER BY {} LIMIT ?",
+                                          key, where.sql, filter.window ? "position" : "id DESC"),
+                              where.values);
 }
 
 // Counting takes long, so it waits until some events have been added.
@@ -169,12 +223,12 @@ Result<std::int64_t> EventStore::Prune(double age_s, int limit) {
       age_s, limit);
 }
 
-Result<bool> WasJustAdded(Session& session, const Event& event, double age_s) {
+Result<bool> WasJustAdded(Session& session, const NewEvent& event, double age_s) {
   const auto rows = TRY(session.Query(
       "SELECT timestamp > UNIX_TIMESTAMP(NOW(6)) - ? FROM events FORCE INDEX (by_object)"
       " WHERE object_type = ? AND object = ? AND message = ? AND actor = ? ORDER BY id DESC LIMIT "
       "1",
-      age_s, event.object_type, event.object, Storable(event.message), PresentActor()));
+      age_s, event.object.type, event.object.key, StorableMessage(event), PresentActor()));
   return !rows.empty() && rows[0].Integer(0) != 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/base/json_text.h"
 #include "node/base/request_scope.h"
+#include "node/types/action.h"
 #include "node/types/lab_owner.h"
 
 namespace sf::store {
@@ -20,10 +21,7 @@ Result<void> DeleteNetworkOfFile(Store& store, const LabFile& file, const Networ
     return !IsEnding(one.state) && (!Owns(file, one.metadata) || one.spec.name_space != file.owner);
   });
   if (other == users.end()) return store.networks.Delete(network.uuid, /*wait=*/true);
-  return store.events.Add(
-      {.object_type = "network",
-       .object = network.uuid.value,
-       .message = "network outlives its lab file, because an instance outside the file uses it"});
+  return store.events.Add({Action::kNetworkKept, network.uuid});
 }
 
 Result<void> ExpireLabFile(Store& store, const LabFile& file) {

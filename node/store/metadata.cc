@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/store/store.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -15,8 +16,8 @@ constexpr std::int64_t kMaxUnusedBlobMetadataBytes = std::int64_t{16} << 20;
 
 using nlohmann::json;
 
-std::string Change(const std::string& key, const std::optional<json>& value) {
-  return fmt::format("metadata {} {}", key, value ? "set" : "deleted");
+Action ActionOf(const std::optional<json>& value) {
+  return value ? Action::kMetadataSet : Action::kMetadataDeleted;
 }
 
 /// Returns the statement that reads an object's metadata, and whether the object is deleted.
@@ -84,10 +85,8 @@ Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std:
     }
     TRY(session.Execute(update, text, object));
     if (where.noun == kBlobMetadata.noun) return {};  // It has no owner.
-    return store.events.Add(session, {.object_type = std::string(where.noun),
-                                      .object = object,
-                                      .type = "mutate",
-                                      .message = Change(key, value)});
+    return store.events.Add(session,
+                            {ActionOf(value), {std::string(where.noun), object}, {{"key", key}}});
   });
 }
 
@@ -132,11 +131,8 @@ Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const Nam
     TRY(session.Execute("UPDATE blob_metadata SET metadata = ?" + row, text, blob, holder));
     if (text.size() > std::max(kMaxDeletedMetadataBytes, rows[0].Text(0).size()))
       TRY(CheckUnusedBlobMetadata(session, holder));
-    return store.events.Add(session,
-                            {.object_type = "namespace",
-                             .object = holder.value,
-                             .type = "mutate",
-                             .message = fmt::format("blob {}: {}", blob, Change(key, value))});
+    return store.events.Add(
+        session, {ActionOf(value), holder, {{"key", key}, {"blob_uuid", fmt::to_string(blob)}}});
   });
 }
 

@@ -59,7 +59,9 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
       {"reaping tombstones",
        [&](int limit) { return PruneTombstones(store.database, kTombstoneAge, limit); }},
       {"reaping events", [&](int limit) { return store.events.Prune(event_days * kDay, limit); },
-       10 * kBatch}};
+       10 * kBatch},
+      // Otherwise a new follower would have to number all events since the last one.
+      {"numbering events", [&](int limit) { return store.events.Number(limit); }}};
   do {
     for (BatchedStep& step : std::exchange(steps, {})) {
       const auto count = step.run(step.limit);

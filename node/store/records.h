@@ -397,6 +397,8 @@ void ListFields(Event& event, auto field) {
   field("namespace", event.name_space);
   field("name", event.name);
   field("actor", event.actor);
+  field("action", event.action);
+  field("position", event.position);
 }
 
 }  // namespace sf

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "node/store/instances/instance_states.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -32,9 +33,7 @@ Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& no
                   node, has_deadline ? ", and check its deadline" : "");
   return store.database.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(ChangeState(session, id, Transition::kLoseDisks, message));
-    return store.events.Add(
-        session,
-        {.object_type = "instance", .object = id.value, .message = "instance failed: " + message});
+    return store.events.Add(session, {Action::kInstanceFailed, id, {{"error", message}}});
   });
 }
 

@@ -4,6 +4,18 @@
 -- The tables after the last step. This file is for readers, and no program runs it. The steps explain the columns.
 -- Text is utf8mb4_bin unless a column says otherwise. schema.cc adds the table schema_version.
 
+-- Steps: 061
+CREATE TABLE added_ssh_keys (
+  email VARCHAR(63) NOT NULL,
+  digest CHAR(32) NOT NULL,
+  lineage CHAR(36) NOT NULL,
+  name VARCHAR(255) NOT NULL,
+  data TEXT NOT NULL,
+  added_at BIGINT NOT NULL,
+  PRIMARY KEY (email,digest,lineage),
+  KEY by_lineage (lineage)
+);
+
 -- Steps: 004
 CREATE TABLE addresses (
   network_uuid CHAR(36) NOT NULL,
@@ -192,7 +204,14 @@ CREATE TABLE dns_records (
   PRIMARY KEY (network_uuid,name)
 );
 
--- Steps: 001 016 029 045
+-- Steps: 060
+CREATE TABLE event_feed (
+  id INT NOT NULL,
+  last_position BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+-- Steps: 001 016 029 045 060
 CREATE TABLE events (
   id BIGINT NOT NULL AUTO_INCREMENT,
   object_type VARCHAR(16) NOT NULL,
@@ -208,6 +227,8 @@ CREATE TABLE events (
   name VARCHAR(255) NOT NULL DEFAULT '',
   actor VARCHAR(512) NOT NULL DEFAULT '{}',
   compressed_extra MEDIUMBLOB DEFAULT NULL,
+  action VARCHAR(64) DEFAULT NULL,
+  position BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (id),
   KEY by_object (object_type,object,id),
   KEY by_time (timestamp),
@@ -215,7 +236,8 @@ CREATE TABLE events (
   KEY by_namespace (namespace,namespace_born,id),
   KEY by_name (name,id),
   KEY by_type_alone (type,id),
-  KEY by_namespace_type (namespace,namespace_born,type,id)
+  KEY by_namespace_type (namespace,namespace_born,type,id),
+  KEY by_position (position)
 );
 
 -- Steps: 048

@@ -5,6 +5,7 @@
 #include "node/store/access/grant_store.h"
 #include "node/store/access/lab_deadline_store.h"
 #include "node/store/access/namespace_store.h"
+#include "node/store/access/people_store.h"
 #include "node/store/event_store.h"
 #include "node/store/groups/group_store.h"
 #include "node/store/images/artifact_store.h"
@@ -49,6 +50,7 @@ struct Store {
   RoleStore role{database};
   NamespaceStore namespaces{database, events};
   GrantStore grants{database};
+  PeopleStore people{database, events};
   NetworkStore networks{database, events};
   InterfaceStore interfaces{database, events};
   InstanceStore instances{database, events, ports};

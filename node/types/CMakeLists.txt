@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Defines the endpoints, requests, answers and errors of the HTTP API. The daemon and sf use them.
 sf_library(sf_types
+  action.cc
   console_signs.cc
   error.cc image_name.cc
   instance.cc

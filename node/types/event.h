@@ -28,7 +28,10 @@ struct AllEventsQuery : EventQuery {
   std::optional<std::string> name = {};
   std::optional<std::string> name_space = {};
   std::optional<std::int64_t> since = {};
+  std::optional<std::int64_t> until = {};
+  std::optional<std::string> by = {};
   std::optional<std::int64_t> before = {};
+  std::optional<std::string> after = {};
   bool children = false;
 };
 
@@ -40,9 +43,20 @@ void ListApiFields(AllEventsQuery& request, auto field) {
         {.about = "Only events in this namespace", .is_name = true});
   field("children", request.children, {.about = "Include the children of the namespace"});
   field("since", request.since, {.about = "Seconds since the epoch", .least = 0});
+  field("until", request.until, {.about = "Seconds since the epoch, exclusive", .least = 0});
+  field("by", request.by,
+        {.about = "Only events caused by this NAMESPACE, NAMESPACE/KEY or email address",
+         .is_name = true});
   field("before", request.before,
         {.about = "The id of the last event of the previous page", .least = 0});
+  field("after", request.after,
+        {.about = "Follow new events: now, or the cursor of the last response. The response is "
+                  "then an EventPage, and wait delays it until it has an event.",
+         .keeps_empty_text = true});
 }
+
+/// Describes EventView::action, with a list of all actions.
+std::string_view AboutActions();
 
 struct EventView {
   static constexpr std::string_view kSchema = "Event";
@@ -50,7 +64,7 @@ struct EventView {
       R"({"id": 7, "object_type": "instance", "object": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11",
           "name": "web1", "namespace": "team1", "by": {"part": "reconciler"},
           "timestamp": 1700000000.25, "type": "audit", "fqdn": "n1",
-          "message": "instance created"})";
+          "action": "instance.created", "message": "instance created"})";
 
   double timestamp = 0;
   std::string type = {};
@@ -64,6 +78,7 @@ struct EventView {
   std::string name = {};
   std::string name_space = {};
   nlohmann::json by = nlohmann::json::object();
+  std::optional<std::string> action = {};
 };
 
 void ListApiFields(EventView& view, auto field) {
@@ -71,7 +86,8 @@ void ListApiFields(EventView& view, auto field) {
   field("type", view.type, {});
   field("fqdn", view.fqdn, {.about = "The node where it happened"});
   field("duration", view.duration, {.about = "In seconds"});
-  field("message", view.message, {});
+  field("action", view.action, {.about = AboutActions()});
+  field("message", view.message, {.about = "For people. Its wording may change."});
   field("extra", view.extra, {}, DescribedAs<JsonObject>());
   field("id", view.id, {});
   field("object_type", view.object_type, {});
@@ -83,6 +99,25 @@ void ListApiFields(EventView& view, auto field) {
                   "root on a node. Empty in events from release 0.1.0."},
         DescribedAs<std::map<std::string, std::string>>());
 }
+
+/// The response to GET /events with `after`.
+struct EventPage {
+  static constexpr std::string_view kSchema = "EventPage";
+  static constexpr std::string_view kExample = R"({"cursor": "60a24181e4000"})";
+
+  std::vector<EventView> events = {};
+  std::string cursor = {};
+  bool more = false;
+};
+
+void ListApiFields(EventPage& page, auto field) {
+  field("events", page.events, {.about = "Oldest first"});
+  field("cursor", page.cursor, {.about = "Pass it as `after` in the next request, to any node"});
+  field("more", page.more, {.about = "Whether the next request may find more events at once"});
+}
+
+/// The value of `after` that starts to follow.
+inline constexpr char kAfterNow[] = "now";
 
 /// EventView::by has some of these fields.
 struct ActorView {

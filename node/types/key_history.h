@@ -59,6 +59,23 @@ void ListApiFields(GrantedTrustView& view, auto field) {
   field("set_by", view.set_by, {});
 }
 
+struct GrantedSshKeyView {
+  std::string name = {};
+  std::string object_type = {};
+  std::string name_space = {};
+  std::string object = {};
+  std::string public_key = {};
+};
+
+void ListApiFields(GrantedSshKeyView& view, auto field) {
+  field("name", view.name, {.about = "The key's type, its last characters and its comment"});
+  field("object_type", view.object_type, {.about = "instance or group"});
+  field("namespace", view.name_space, {});
+  field("object", view.object, {.about = "The name of the instance or group"});
+  field("public_key", view.public_key,
+        {.about = "Its type and its base64, as remove-key takes them"});
+}
+
 struct KeyGrantsView {
   static constexpr std::string_view kSchema = "KeyGrants";
   static constexpr std::string_view kExample = R"({"untraced_keys": ["deploy"]})";
@@ -66,6 +83,7 @@ struct KeyGrantsView {
   std::vector<KeyView> keys = {};
   std::vector<GrantedTrustView> trusts = {};
   std::vector<std::string> untraced_keys = {};
+  std::vector<GrantedSshKeyView> ssh_keys = {};
 };
 
 void ListApiFields(KeyGrantsView& view, auto field) {
@@ -76,6 +94,8 @@ void ListApiFields(KeyGrantsView& view, auto field) {
   field(
       "untraced_keys", view.untraced_keys,
       {.about = "Other keys in its namespace that have no set_by, and so may have been set by it"});
+  field("ssh_keys", view.ssh_keys,
+        {.about = "Only for a person: the places that have an SSH key that she has added"});
 }
 
 }  // namespace sf

@@ -31,7 +31,7 @@ struct LoginRequest {
 void ListApiFields(LoginRequest& request, auto field) {
   field("namespace", request.name_space,
         {.about = "Required, except on the local socket", .is_name = true});
-  field("key", request.key, {.about = "Likewise"});
+  field("key", request.key, {.about = "Likewise. A person sends her login token"});
   field("session", request.session,
         {.about = "Issue a token that is valid for ten hours instead of 15 minutes, for a client "
                   "that does not store the key"});
@@ -328,6 +328,7 @@ struct InvitationRequest : KeyRights {
   static constexpr std::string_view kExample = R"({"expires_in": 2592000})";
 
   std::optional<std::string> key_name = {};
+  std::optional<std::string> email = {};
   bool replace = false;
   std::optional<LimitsRequest> limits = {};
   std::optional<std::string> parent = {};
@@ -337,7 +338,10 @@ void ListApiFields(InvitationRequest& request, auto field) {
   ListApiFields(static_cast<KeyRights&>(request), field);
   field("key_name", request.key_name,
         {.about = "Default: invited- and some digits. Another namespace that already has a key "
-                  "returns 409 without this field"});
+                  "returns 409 without this field or email"});
+  field("email", request.email,
+        {.about = "Invite the person with this address, who logs in with single sign-on. She is "
+                  "listed as a key of this name, which has no secret"});
   field("replace", request.replace,
         {.about = "Replace an existing key of this name, instead of returning 409. It keeps its "
                   "permissions unless they are specified"});
@@ -354,7 +358,8 @@ struct InvitationView {
 
   std::string name_space = {};
   std::string key_name = {};
-  std::string key = {};
+  std::optional<std::string> key = {};
+  std::optional<std::string> email = {};
   bool read_only = false;
   std::optional<std::int64_t> expires_at = {};
   std::optional<std::string> public_url = {};
@@ -364,7 +369,9 @@ struct InvitationView {
 void ListApiFields(InvitationView& view, auto field) {
   field("namespace", view.name_space, {});
   field("key_name", view.key_name, {});
-  field("key", view.key, {.about = "Shown only in this response"});
+  field("key", view.key,
+        {.about = "Shown only in this response; a person has none", .omitted_if_unset = true});
+  field("email", view.email, {.about = "Only for a person", .omitted_if_unset = true});
   field("read_only", view.read_only, {});
   field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
   field("public_url", view.public_url,

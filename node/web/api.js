@@ -38,6 +38,12 @@ export async function logIn(namespace, key) {
   lists.clear();
 }
 
+/** Returns the provider of single sign-on, or null. Keys must work without it, so a failure also gives null. */
+export const getProvider = () => send("GET", "/auth/sso", undefined, {}).then((answer) => answer.json())
+  .then((provider) => (provider.issuer ? provider : null)).catch(() => null);
+
+export const redeemCode = async (login) => read(await send("POST", "/auth/sso/login", login, {}), "json", "GET");
+
 /** A namespace can get or lose its budget during a login. Returns whether it has. */
 export async function learnRole() {
   const { token } = session;
@@ -156,8 +162,9 @@ async function authorized(method, route, body, options) {
 }
 
 function whyLoggedOut({ message }) {
-  if (session.hasExpired(nodeTime())) return "Your session has expired. Open your invitation link again, or enter your key.";
-  return `Your session has ended: ${message.replace(/^token refused: /, "")}. Log in with a valid key, or ask for a new link.`;
+  const remedy = (forKeys) => (session.isPerson ? "Log in again." : forKeys);
+  if (session.hasExpired(nodeTime())) return `Your session has expired. ${remedy("Open your invitation link again, or enter your key.")}`;
+  return `Your session has ended: ${message.replace(/^token refused: /, "")}. ${remedy("Log in with a valid key, or ask for a new link.")}`;
 }
 
 async function send(method, path, body, { token, signal, key }) {
@@ -185,7 +192,7 @@ async function send(method, path, body, { token, signal, key }) {
   const message = typeof error === "string" ? withoutAdviceForPrograms(error) : statusInWords(answer.status);
   // The node asks for a retry only if it has changed nothing.
   const isUncertain = method !== "GET" && [500, 502, 503, 504].includes(answer.status) && !answer.headers.has("Retry-After");
-  throw new ApiError(answer.status, message, { reason, field, isUncertain });
+  throw new ApiError(answer.status, message, { reason, field, isUncertain, fullMessage: error });
 }
 
 // ---- what is on screen --------------------------------------------------------------------------

@@ -20,6 +20,7 @@ import { showNetwork, showNetworks } from "./networks.js";
 import { showNode } from "./nodes.js";
 import { logOut, onLogOutElsewhere, session } from "./session.js";
 import { showSnapshots } from "./snapshots.js";
+import { CLI_VIEW, finishLogIn, showCliStart, takeReply } from "./sso.js";
 
 const PERSON = "M11 4.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM2.5 14.5a5.5 5 0 0 1 11 0z";
 const PEOPLE = "M8.5 5a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0zM1.5 14a4.5 4.5 0 0 1 9 0z" +
@@ -56,10 +57,11 @@ const who = document.querySelector(".who");
 let live = null;
 
 function route() {
+  const reply = takeReply();
   const invitation = readInvitation(location.hash);
   leaveView(session.open && !invitation);
   if (location.hash.startsWith("#/login")) history.replaceState(null, "", location.pathname);
-  if (invitation || !session.open) return askToLogIn({ invitation });
+  if (reply || invitation || !session.open || location.hash === CLI_VIEW) return askToLogIn({ invitation, reply });
   const [name, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
   const view = Object.hasOwn(VIEWS, name) && VIEWS[name];
   if (!view || (rest.length > 0 && !view.one)) {
@@ -146,7 +148,9 @@ function frame(current) {
 function askToLogIn(options) {
   leaveView(false);
   nav.hidden = who.hidden = true;
-  showLogIn(main, route, options);
+  if (options.reply) finishLogIn(main, options.reply, route, (why) => askToLogIn({ why }));
+  else if (location.hash === CLI_VIEW) showCliStart(main, options.why);
+  else showLogIn(main, route, options);
 }
 
 // ---- what is said at the edges ------------------------------------------------------------------

@@ -31,7 +31,7 @@ function commandsFor({ public_key: key, fingerprint }) {
   const trust = key ? `-fk --pinnedpubkey ${shellQuoted(key)}` : "-f";
   return {
     download: `curl ${trust} -o sf ${shellQuoted(`${apiUrl}/client/sf`)} && chmod +x sf`,
-    login: `./sf login ${shellQuoted(apiUrl)} --namespace ${shellQuoted(session.namespace)}` +
+    login: `./sf login ${shellQuoted(apiUrl)}${session.isPerson ? "" : ` --namespace ${shellQuoted(session.namespace)}`}` +
       (fingerprint ? ` --fingerprint ${fingerprint}` : ""),
   };
 }
@@ -52,7 +52,8 @@ export function showClient(place, { live }) {
       h("dd", null, copyable(download, "the command that fetches sf"), h("p", { class: "hint" }, protectionOf(client))),
       h("dt", null, "2. Log in"),
       h("dd", null, copyable(login, "the command that logs in"),
-        h("p", { class: "hint" }, "sf prompts for your key. In an invitation link, the key follows the last slash.")))),
+        h("p", { class: "hint" }, session.isPerson ? "sf prints a link. Open it, log in, and paste the token that it shows."
+          : "sf prompts for your key. In an invitation link, the key follows the last slash.")))),
     otherSystems());
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)), PERIOD);
 }

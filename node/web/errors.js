@@ -3,12 +3,12 @@
 
 /**
  * `reason` and `field` are those of the API's response. Code branches on them, and never on the message.
- * `isUncertain` says that a change may have been made.
+ * `isUncertain` says that a change may have been made. `fullMessage` still has the advice for programs.
  */
 export class ApiError extends Error {
-  constructor(status, message, { reason, field, isUncertain = false } = {}) {
+  constructor(status, message, { reason, field, isUncertain = false, fullMessage } = {}) {
     super(message);
-    Object.assign(this, { status, reason, field, isUncertain });
+    Object.assign(this, { status, reason, field, isUncertain, fullMessage });
   }
 }
 

@@ -64,8 +64,9 @@ function sentence({ message, duration }) {
 }
 
 function details(event) {
-  const { type, fqdn, extra } = event;
+  const { action, type, fqdn, extra } = event;
   return h("p", null, `By: ${actorOf(event) ?? "unknown"}. Kind: ${TYPES[type] ?? type}. Node: ${fqdn}`,
+    action && [". Action: ", h("code", null, action)],
     extra && Object.keys(extra).length > 0 && [". ", h("code", { class: "more" }, JSON.stringify(extra))]);
 }
 

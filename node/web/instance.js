@@ -31,7 +31,7 @@ const TABS = {
   overview: { title: "Overview",
     now: ({ instance, fetched, notices, ports, labDeadline }, tools) =>
       [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports, labDeadline)],
-    once: ({ live }, instance) => [consoleOf(live, instance.uuid), session.mayChange && screenOf(instance.uuid, fullName(instance))] },
+    once: ({ live }, instance) => session.mayChange && [consoleOf(live, instance.uuid), screenOf(instance.uuid, fullName(instance))] },
   files: { title: "Files", now: ({ instance }) => obstacleToFiles(instance), once: filesOf,
     when: ({ instance }) => !obstacleToFiles(instance) },
   snapshots: { title: "Snapshots", once: snapshotsOf,

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // This module shows the login form, and fills it in from an invitation.
 
-import { logIn, pageUrl } from "./api.js";
+import { getProvider, logIn, pageUrl } from "./api.js";
 import { decoded, field, h, morph } from "./dom.js";
 import { session } from "./session.js";
+import { offerProvider } from "./sso.js";
+
+/** Returns the URL at which other people reach this page. */
+export function sharedPageUrl(publicUrl) {
+  const isTunnel = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
+  return pageUrl(publicUrl ?? (isTunnel ? session.node : null));
+}
 
 /** Returns the link that opens this page logged in. Browsers send no fragment, so the key reaches no log of a proxy. */
-export function linkFor(namespace, key, publicUrl) {
-  const isTunnel = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
-  return `${pageUrl(publicUrl ?? (isTunnel ? session.node : null))}#/login/${encodeURIComponent(namespace)}/${key}`;
-}
+export const linkFor = (namespace, key, publicUrl) => `${sharedPageUrl(publicUrl)}#/login/${encodeURIComponent(namespace)}/${key}`;
 
 /** Returns the namespace and the key in an invitation, which is a link or a line with `sf login`. Returns null for any other text. */
 export function readInvitation(text) {
@@ -32,9 +36,17 @@ export function showLogIn(place, done, { why = "", invitation = null } = {}) {
   const { namespace, key } = form.elements;
   place.replaceChildren(form);
   (session.namespace ? key : namespace).focus();
+  getProvider().then((provider) => provider && addProvider(provider));
   if (invitation) {
     namespace.value = invitation.namespace;
     attempt(invitation, "This invitation has expired or was revoked, or the link is incomplete. Ask for a new one.");
+  }
+
+  function addProvider(provider) {
+    const offer = offerProvider(provider);
+    form.querySelector(".main").classList.toggle("main", !isSecureContext);
+    form.firstChild.after(error, offer, h("h2", null, "Or with a key"));
+    if (!key.value && namespace.value === session.namespace) offer.querySelector("button")?.focus();
   }
 
   function oninput({ target, data, inputType }) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // This view shows one namespace with its quota, its budget, its instances and its keys.
 
-import { get, getAll, path } from "./api.js";
+import { get, getAll, getProvider, path } from "./api.js";
 import { chooseClass } from "./classes.js";
 import { menu } from "./controls.js";
 import { button, facts, h, link, morph } from "./dom.js";
@@ -32,12 +32,14 @@ export function showNamespace(place, tools, name) {
   morph(place, top, instances, keys);
   rename(name);
   const route = path("auth", "namespaces", name);
+  const provider = getProvider();
   // The rest of the view also works while the database is down.
-  live.watch(() => Promise.all([get(route), get(`${route}/key-history`).catch(() => null)]), ([space, history]) => {
+  live.watch(() => Promise.all([get(route), get(`${route}/key-history`).catch(() => null), provider]), ([space, history, sso]) => {
     const [newLink, setQuota, ...rare] = namespaceActions(space, tools);
     offer(newLink, setQuota, menu(rare));
     morph(top, managerOf(space), quotaOf(space), budgetOf(space, button("Show the class", () => showClass(name), { class: "quiet" })));
-    morph(keys, history ? keysOf(space, history, tools) : h("p", { class: "card none" }, "The list of keys is currently unavailable."));
+    morph(keys, history ? keysOf(space, history, sso, tools)
+      : h("p", { class: "card none" }, "The list of keys is currently unavailable."));
     instances.hidden = !session.governs(space);
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
   if (!session.managesOthers) return;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys of a namespace: their rights, who has set them, and when they were used.
+// The keys and people of a namespace: their rights, who has set them, and when they were used.
 
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
-import { ask, confirm } from "./dialog.js";
+import { ask, confirm, inform } from "./dialog.js";
 import { field, h, table, tick, time } from "./dom.js";
 import { addOrReplace } from "./edits.js";
 import { wrongField } from "./errors.js";
-import { session } from "./session.js";
+import { inviteByEmail } from "./invite.js";
+import { isPerson, session } from "./session.js";
 
 const DAY = 86400; // A day has this many seconds.
 const MIN_KEY_LENGTH = 12;
@@ -22,23 +23,31 @@ export const expiryNotice = (isNeeded) => isNeeded && session.hasExpiringKey && 
   `Your key ${session.keyName} expires, so it cannot add or delete keys here. Invitations and the deletion of a namespace need that, too.`);
 
 /** `keys` is the key history of `space`. */
-export function keysOf(space, keys, tools) {
+export function keysOf(space, keys, provider, tools) {
   const mayChange = session.managesKeysOf(space);
   return h("section", { class: "card" }, h("h2", null, "Keys"),
-    mayChange && action("Add key", () => addKey(space, tools), { class: "quiet" }),
+    mayChange && h("span", { class: "actions" },
+      provider && action("Invite a person", () => inviteByEmail(space, tools), { class: "quiet" }),
+      action("Add key", () => addKey(space, tools), { class: "quiet" })),
     expiryNotice(!mayChange),
     table("Keys", [
-      ["Name", (key) => [key.name, isInUse(key) && [" ", h("span", { class: "badge role" }, "This session")]]],
+      ["Name", (key) => [h("span", { class: "whole" }, key.name),
+        isInUse(key) && [" ", h("span", { class: "badge role" }, "This session")]]],
       ["Rights", (key) => (key.read_only ? "read-only" : "all")],
       ["Expires", (key) => time(key.expires_at) || "never"],
       ["Set", (key) => time(key.set_at) || "unknown"],
       ["Set by", setterOf],
       ["Last used", (key) => time(key.last_used_at) || "not recorded"],
-      ["", (key) => mayChange && action("Delete", () => removeKey(space, key, tools),
-        { class: "quiet danger", "aria-label": `Delete the key ${key.name}` })],
+      ["", (key) => mayChange && (isPerson(key.name) ? personActions(space, key, provider, tools)
+        : action("Delete", () => removeKey(space, key, tools), { class: "quiet danger", "aria-label": `Delete the key ${key.name}` }))],
     ], keys, (key) => key.name, "No keys. Users need a key to log in to this namespace."),
     keys.length > 0 && h("p", { class: "hint" }, "Last-used times can lag by up to an hour."));
 }
+
+const personActions = (space, key, provider, tools) => [
+  provider && action("End sessions", () => endSessions(space, key, tools),
+    { class: "quiet", "aria-label": `End the sessions of ${key.name}` }), " ",
+  action("Remove", () => removePerson(space, key, tools), { class: "quiet danger", "aria-label": `Remove ${key.name}` })];
 
 async function addKey({ name }, { changed }) {
   let [keyName, outcome] = ["", ""];
@@ -60,25 +69,57 @@ async function addKey({ name }, { changed }) {
   if (done) changed(`${outcome} key ${keyName} of ${name}`);
 }
 
-/** Names the access that outlasts a key. */
-function describeGrants({ keys, trusts, untraced_keys: untraced }) {
+const getGrants = (namespace, key) => get(path("auth", "namespaces", namespace, "key-history", key.name));
+
+/** Names the access that outlasts a key or a person. `origin` says how they have set it. */
+function describeGrants({ keys, trusts, ssh_keys: sshKeys = [], untraced_keys: untraced }, origin) {
   const granted = [...keys.map(({ namespace, name }) => `the key ${name} of ${namespace}`),
-    ...trusts.map(({ namespace, trusted }) => `the trust of ${namespace} in ${trusted}`)];
+    ...trusts.map(({ namespace, trusted }) => `the trust of ${namespace} in ${trusted}`),
+    ...sshKeys.map(({ name, object_type: type, namespace, object }) => `the SSH key ${name} in the ${type} ${namespace}/${object}`)];
   return (granted.length > 0 || untraced.length > 0) && h("span", { class: "line notice" },
-    granted.length > 0 && ["These were set with this key, directly or indirectly, and keep working until you delete them:",
+    granted.length > 0 && [`These were set ${origin}, directly or indirectly, and keep working until you delete them:`,
       granted.map((text) => h("strong", { class: "line" }, text))],
-    untraced.length > 0 && h("span", { class: "line" }, `It may also have set these keys of unknown origin: ${untraced.join(", ")}`));
+    untraced.length > 0 && h("span", { class: "line" },
+      `These keys of unknown origin may also have been set ${origin}: ${untraced.join(", ")}`));
 }
 
 async function removeKey({ name, keys }, key, { changed, say }) {
-  const grants = await get(path("auth", "namespaces", name, "key-history", key.name)).catch((error) => { say(error.message, true); });
+  const grants = await getGrants(name, key).catch((error) => { say(error.message, true); });
   if (!grants) return;
   const consequences = [
     isInUse(key) ? "You are logged in with this key, and will be logged out." : "Anyone using this key will be logged out.",
     keys.length === 1 && ` This is the last key: users cannot log in to ${name} until its manager adds a new one.`,
-    describeGrants(grants),
+    describeGrants(grants, "with this key"),
   ];
   const done = await confirm("Delete", `the key ${key.name} of ${name}`, consequences,
     () => call("DELETE", path("auth", "namespaces", name, "keys", key.name)));
   if (done) changed(`Deleted key ${key.name}`);
+}
+
+async function endSessions({ name }, key, { changed }) {
+  const done = await confirm("End", `the sessions of ${key.name}`,
+    `This person is logged out of ${name} in every browser and in sf, and can then log in again.`,
+    () => call("POST", path("auth", "namespaces", name, "invitations"), { email: key.name, replace: true }));
+  if (done) changed(`Ended the sessions of ${key.name}`);
+}
+
+async function removePerson({ name }, key, { changed, say }) {
+  const grants = await getGrants(name, key).catch((error) => { say(error.message, true); });
+  if (!grants) return;
+  const origin = `by ${key.name}`;
+  let removal = {};
+  const done = await ask(`Remove ${key.name} from ${name}?`, [
+    h("p", null, isInUse(key) ? "You will be logged out" : "This person will be logged out", ", and cannot log in here again.",
+      describeGrants(grants, origin)),
+    session.isAdmin && !session.hasExpiringKey && tick("Remove from all namespaces", "everywhere", false),
+  ], "Remove", async ({ elements }) => {
+    removal = await call("DELETE", elements.everywhere?.checked ? path("auth", "sso", "users", key.name)
+      : path("auth", "namespaces", name, "keys", key.name));
+  }, true);
+  if (!done) return;
+  const outcome = `Removed ${key.name} from ${removal.namespaces?.join(", ") || name}`;
+  changed(outcome);
+  // The question has named only what she has set from this namespace.
+  const left = removal.namespaces && describeGrants(removal, origin);
+  if (left) inform(outcome, h("p", null, left));
 }

@@ -21,6 +21,9 @@ function namespaceFor(person) {
     .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
 }
 
+/** Returns the address in `person`, if there is one, without the quotes or the full stop around it. */
+export const emailOf = (person) => person.match(ADDRESS)?.[0].replace(/^['‘“[]+|[^\p{L}\d]+$/gu, "").toLowerCase();
+
 /** Splits a line at its tabs, or else its semicolons, or else its commas. Those in quotes do not count. */
 function rowOf(line) {
   const separator = ["\t", ";"].find((one) => line.replace(/"[^"]*"/g, "").includes(one)) ?? ",";

@@ -4,26 +4,34 @@
 
 import { field, h, morph, plural, tick } from "./dom.js";
 import { wrongField } from "./errors.js";
-import { readList } from "./people.js";
+import { emailOf, readList } from "./people.js";
 
 const LONGEST_NAME = 63;
 
 /**
  * Each namespace begins with `prefix`, and `taken` are the names of those that exist. Returns the `element`, `show`, which
- * takes the text of the list, and `chosen`, which returns the ticked people with their namespace's `name`.
+ * takes the text of the list, and `chosen`, which returns the ticked people with their namespace's `name`. If the cluster
+ * `hasProvider`, those who will log in there also have an `email`.
  */
-export function makePreview(prefix, taken) {
+export function makePreview(prefix, taken, hasProvider) {
   const [count, list] = [h("p", { class: "hint", role: "status" }), h("ul", { class: "people", hidden: true })];
   // A row keeps its element while its line is in the list, so that edits outlast further typing.
   let rows = new Map();
   const ticked = () => [...rows.values()].filter(({ box }) => box.checked);
-  const showCount = () => morph(count, rows.size > 0 && `${plural(ticked().length, "namespace")}. Untick or rename rows as needed.`);
+  const method = hasProvider && tick("Invite addresses for single sign-on, instead of with a link", "sso", true);
+  const emailFor = (person) => (method && method.querySelector("input").checked ? emailOf(person) : undefined);
   const layout = h("div", { onchange: showPeople });
   let table = readList("");
   const picked = () => [...layout.querySelectorAll("input")].flatMap((box, index) => (box.checked ? [index] : []));
   const headingChoice = () => layout.querySelector("select");
   const isUnderstood = () => table.columns.length === 0 || (picked().length > 0 && headingChoice().value !== "");
-  return { element: h("div", { onchange: showCount }, layout, count, list), show, chosen };
+  return { element: h("div", { onchange: showCount }, method, layout, count, list), show, chosen };
+
+  function showCount() {
+    const [all, linked] = [ticked().length, ticked().filter(({ person }) => !emailFor(person)).length];
+    const methods = hasProvider ? `: ${all - linked} with single sign-on, ${linked} with a link` : "";
+    morph(count, rows.size > 0 && `${plural(all, "namespace")}${methods}. Untick or rename rows as needed.`);
+  }
 
   function show(text) {
     const before = table;
@@ -69,7 +77,7 @@ export function makePreview(prefix, taken) {
 
   /** A second person with the name of a namespace would get the machines of the first. */
   function chosen() {
-    const people = ticked().map(({ person, input }) => ({ person, input, name: prefix + input.value }));
+    const people = ticked().map(({ person, input }) => ({ person, email: emailFor(person), input, name: prefix + input.value }));
     if (!isUnderstood()) {
       throw picked().length === 0 ? wrongField("column-0", "Tick the column that names each person.")
         : wrongField("heading", "Choose what the first row is.");

@@ -3,6 +3,7 @@
 // tab has its own login, so that a teacher can try a student's link. A new tab begins with the newest login.
 
 const ITEM = "shakenfist.session";
+const LOGGED_OUT = "shakenfist.logged-out";
 const [LIFETIME, CLOCK_SLACK] = [10 * 3600, 60]; // seconds
 
 function read(name, item = ITEM) {
@@ -44,11 +45,15 @@ const stored = () => read("sessionStorage") ?? read("localStorage") ?? {};
 let login = stored();
 if (login.token) write("sessionStorage", login);
 
+/** A person, who logs in with single sign-on, is a key that has her address as its name. */
+export const isPerson = (keyName) => keyName.includes("@");
+
 export const session = {
   get token() { return login.token; },
   get open() { return Boolean(login.token); },
   get namespace() { return login.namespace ?? ""; },
   get keyName() { return login.keyName; },
+  get isPerson() { return isPerson(login.keyName ?? ""); },
   get isAdmin() { return login.namespace === "system"; },
   /** Whether the namespace has a budget, and so may have children. */
   get isParent() { return Boolean(login.isParent); },
@@ -77,6 +82,7 @@ export const session = {
     };
     write("sessionStorage", login);
     write("localStorage", login);
+    if (this.isPerson) write("localStorage", null, LOGGED_OUT);
   },
 
   /** `own` is the user's namespace. Returns whether it has got or lost its budget. */
@@ -98,8 +104,12 @@ export const session = {
 
 const logouts = new BroadcastChannel("shakenfist.logout");
 
+/** Whether a person has logged out here. The provider still knows her, so the next user must be asked for a password. */
+export const hasLoggedOut = () => Boolean(read("localStorage", LOGGED_OUT));
+
 /** Ends this login in all tabs that have it. */
 export function logOut() {
+  if (session.isPerson) write("localStorage", true, LOGGED_OUT);
   logouts.postMessage(login.token);
   session.close();
 }

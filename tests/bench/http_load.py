@@ -24,8 +24,8 @@ def make_one_of_each(node):
                          network=[{"network_uuid": network["uuid"]}])
     client.wait(made["uuid"], "created")
     node.virsh("destroy", f"sf-{node.cluster_id[:8]}-{made['uuid']}")
-    node.bed.sql(node.database, "INSERT INTO events (object_type, object, timestamp, type, node, message,"
-                 f" extra) SELECT 'instance', '{made['uuid']}', UNIX_TIMESTAMP(), 'status', 'h1',"
+    node.bed.sql(node.database, "INSERT INTO events (position, object_type, object, timestamp, type, node, message,"
+                 f" extra) SELECT -1, 'instance', '{made['uuid']}', UNIX_TIMESTAMP(), 'status', 'h1',"
                  f" CONCAT('event ', seq), '{{}}' FROM seq_1_to_{EVENTS}")
     return network["uuid"], made
 

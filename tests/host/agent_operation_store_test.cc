@@ -83,9 +83,9 @@ TEST_CASE("AgentOperationStore: operations are executed in order, and kept with 
   for (const Event& event : events) {
     if (event.extra.contains("agentoperation")) told.push_back(event.message);
   }
-  CHECK(told == std::vector<std::string>{"agent operation failed: because",
-                                         "agent operation complete", "agent operation requested",
-                                         "agent operation requested"});
+  CHECK(told ==
+        std::vector<std::string>{"agent operation failed: because", "agent operation complete",
+                                 "agent operation requested: ls", "agent operation requested: ls"});
 }
 
 TEST_CASE("AgentOperationStore: input is erased however its operation begins or ends", "[host]") {

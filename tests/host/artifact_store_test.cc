@@ -158,10 +158,8 @@ TEST_CASE("ArtifactStore: a failure is recorded whatever its message contains", 
     const InstanceId id = store.Make(url);
     REQUIRE(store.artifacts.RecordFailure(url, message));
     REQUIRE(store.instances.FailWaitingFor(store.n1, url, message));
-    REQUIRE(store.events.Add({.object_type = "instance",
-                              .object = id.value,
-                              .message = message,
-                              .extra = {{"said", message}}}));
+    REQUIRE(
+        store.events.Add({Action::kInstanceFailed, id, {{"error", message}, {"said", message}}}));
     CHECK(store.State(id) == InstanceState::kError);
     CHECK(store.artifacts.List({.source_url = url})->at(0).state == "error");
     CHECK(store.events.List({.object_type = "instance", .object = id.value, .limit = 1})
@@ -248,7 +246,9 @@ TEST_CASE("ArtifactStore: each artifact, label and disk counts as a reference", 
   };
   CHECK(references() == 1);
   const Artifact label =
-      store.artifacts.Publish({store.web, "label", "sf://label/web/x", blob, false, ""}).value();
+      store.artifacts
+          .Publish({store.web, "label", "sf://label/web/x", blob, false, Action::kLabelSet})
+          .value();
   CHECK(references() == 2);
   REQUIRE(store.artifacts.Delete(id));
   CHECK(references() == 1);
@@ -363,7 +363,8 @@ TEST_CASE("ArtifactStore: a published blob becomes the newest version, but only 
   ArtifactTest store;
   const BlobId a = store.blobs.Store(store.n1, BlobOf('a'))->uuid;
   const BlobId b = store.blobs.Store(store.n1, BlobOf('b'))->uuid;
-  const store::Publication of_a = {store.web, "label", "sf://label/web/x", a, false, "labelled"};
+  const store::Publication of_a = {store.web, "label", "sf://label/web/x",
+                                   a,         false,   Action::kLabelSet};
   store::Publication of_b = of_a;
   of_b.blob = b;
   CHECK(Succeeded(Race(4, [&](int) { return store.artifacts.Publish(of_a); })) == 4);
@@ -374,7 +375,7 @@ TEST_CASE("ArtifactStore: a published blob becomes the newest version, but only 
   REQUIRE(label.versions.size() == 2);
   CHECK(label.versions[0].blob.uuid == a);
   CHECK(label.versions[1].blob.uuid == b);
-  CHECK(store.Messages(label.uuid) == std::vector<std::string>{"labelled", "labelled"});
+  CHECK(store.Messages(label.uuid) == std::vector<std::string>{"label set", "label set"});
 
   of_b.blob = BlobId("none");
   CHECK(store.artifacts.Publish(of_b).error().code == Code::kNotFound);
@@ -398,7 +399,7 @@ TEST_CASE("ArtifactStore: an image that only a label refers to is not evicted", 
                                          .type = "label",
                                          .source_url = "sf://label/web/x",
                                          .blob = blob,
-                                         .message = "label set"})
+                                         .action = Action::kLabelSet})
                                ->uuid;
   CHECK(store.artifacts.DigestsUsedOn(store.n1)->contains(std::string(64, 'a')));
   REQUIRE(store.artifacts.Delete(label));

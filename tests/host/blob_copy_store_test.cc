@@ -25,7 +25,7 @@ struct CopyTest : TestStore {
                                .type = "other",
                                .source_url = "sf://upload/web/b",
                                .blob = blob.uuid,
-                               .message = ""}));
+                               .action = Action::kArtifactUploaded}));
   }
   void CopyTo(const NodeId& node) {
     REQUIRE(blob_copies.Begin(blob.uuid, node));

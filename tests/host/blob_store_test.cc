@@ -149,7 +149,8 @@ TEST_CASE("BlobStore: metadata of schema 25 stays with the namespaces that had t
   for (const NamespaceId& name : {early, late}) {
     REQUIRE(store.database.Execute("UPDATE schema_steps SET applied_at = UNIX_TIMESTAMP(NOW(6))"));
     REQUIRE(store.namespaces.Create(name, {}));
-    REQUIRE(store.artifacts.Publish({name, "label", "sf://label/x/y", id, false, ""}));
+    REQUIRE(
+        store.artifacts.Publish({name, "label", "sf://label/x/y", id, false, Action::kLabelSet}));
   }
   const auto seen_by = [&](const NamespaceId& name) {
     return store.Only({.of = {name}, .reader = name}).metadata;
@@ -183,7 +184,7 @@ TEST_CASE("BlobStore: what a thin snapshot depends on is kept for as long as it 
                                    .type = "snapshot",
                                    .source_url = "sf://instance/x/vda",
                                    .blob = chain[2].uuid,
-                                   .message = ""}));
+                                   .action = Action::kSnapshotStored}));
   CHECK(store.Only({.of = {store.web}, .uuid = chain[0].uuid}).blob.sha256 == chain[0].sha256);
 
   const auto left = [&] {

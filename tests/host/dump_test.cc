@@ -71,10 +71,9 @@ struct Target {
 void FillOddly(sf::test::TestStore& store) {
   store.MakeBuilt(std::string(64, 'a'));
   for (int i = 0; i < 250; ++i) {  // more than are read at once
-    REQUIRE(store.events.Add({.object_type = "node",
-                              .object = "n1",
-                              .message = fmt::format("{} '\\\"\n\U0001F600", i),
-                              .extra = {{"i", i}}}));
+    REQUIRE(store.events.Add({sf::Action::kNodeLost,
+                              store.n1,
+                              {{"reason", fmt::format("{} '\\\"\n\U0001F600", i)}, {"i", i}}}));
     REQUIRE(store.database.Execute(
         "INSERT INTO blob_locations (blob_uuid, node, bytes)"
         " VALUES (?, ?, ?)",

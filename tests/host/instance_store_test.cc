@@ -65,6 +65,7 @@ TEST_CASE("InstanceStore: an instance is stored with all that was requested", "[
           .at(0);
   CHECK(placed.message == "instance placed on n1: most room");
   CHECK(placed.extra == nlohmann::json{{"node", "n1"},
+                                       {"reason", "most room"},
                                        {"left_out", {"n2"}},
                                        {"passed_over", nlohmann::json::array()}});
 }

@@ -80,7 +80,7 @@ TEST_CASE("Limits: what is uploaded counts once, and cached images do not", "[ho
                                     .type = "image",
                                     .source_url = std::string("sf://upload/web/") + name,
                                     .blob = id,
-                                    .message = "published"});
+                                    .action = Action::kArtifactUploaded});
   };
   REQUIRE(store.namespaces.SetLimits(store.web, {{"disk", 4}}));
   const auto refused = publish("big");

@@ -48,7 +48,8 @@ TEST_CASE("Scope: an empty one selects no artifact and no blob, not even a share
 TEST_CASE("Scope: an empty one records a download for no artifact", "[host]") {
   TestStore store;
   const BlobId blob = store.blobs.Store(store.n1, BlobOf('a')).value().uuid;
-  REQUIRE(store.artifacts.Publish({store.web, "label", "sf://label/web/x", blob, false, "made"}));
+  REQUIRE(store.artifacts.Publish(
+      {store.web, "label", "sf://label/web/x", blob, false, Action::kLabelSet}));
   const auto downloads_after = [&](const NamespaceScope& scope) {
     REQUIRE(store.artifacts.RecordDownload(blob, scope, /*is_part=*/false));
     return store.Count("SELECT COUNT(*) FROM events WHERE message LIKE '% downloaded'");

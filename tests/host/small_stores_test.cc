@@ -15,29 +15,25 @@ using namespace sf::test;
 TEST_CASE("EventStore: List() returns the newest events first, of one type, up to a limit",
           "[host]") {
   TestStore store;
-  const auto add = [&](const char* type, std::string message, std::optional<double> duration) {
-    REQUIRE(store.events.Add({.object_type = "instance",
-                              .object = "one",
-                              .type = type,
-                              .message = std::move(message),
-                              .extra = {{"a", "\"'\n\U0001F600"}},
-                              .duration_s = duration}));
+  const auto add = [&](Action action, const char* message, std::optional<double> duration) {
+    REQUIRE(store.events.Add(
+        {action, InstanceId("one"), {{"reason", message}, {"a", "\"'\n\U0001F600"}}, duration}));
   };
-  add("audit", "first", 0.125);
-  add("usage", "second", std::nullopt);
-  add("audit", "third", std::nullopt);
-  REQUIRE(store.events.Add({.object_type = "instance", .object = "two", .message = "other"}));
-  REQUIRE(store.events.Add({.object_type = "node", .object = "one", .message = "other"}));
+  add(Action::kInstanceBlocked, "first", 0.125);
+  add(Action::kVersionDisplaced, "second", std::nullopt);
+  add(Action::kInstanceBlocked, "third", std::nullopt);
+  REQUIRE(store.events.Add({Action::kInstanceCreated, InstanceId("two")}));
+  REQUIRE(store.events.Add({Action::kNodeStarted, NodeId("one")}));
 
   const auto all =
       store.events.List({.object_type = "instance", .object = "one", .limit = 99}).value();
   REQUIRE(all.size() == 3);
   CHECK(all[0].message == "third");
-  CHECK(all[1].type == "usage");
+  CHECK(all[1].type == "prune");
   CHECK(all[2].message == "first");
   CHECK(all[2].duration_s == 0.125);
   CHECK_FALSE(all[1].duration_s);
-  CHECK(all[0].extra == nlohmann::json{{"a", "\"'\n\U0001F600"}});
+  CHECK(all[0].extra == nlohmann::json{{"reason", "third"}, {"a", "\"'\n\U0001F600"}});
   CHECK(all[0].node == "n1");
   CHECK(std::abs(all[0].timestamp - static_cast<double>(time(nullptr))) < 60);
   CHECK(
@@ -71,7 +67,7 @@ TEST_CASE("EventStore: old events are removed, the oldest first", "[host]") {
   TestStore store;
   REQUIRE(store.database.Execute("DELETE FROM events"));  // the node's own, of its start
   const auto add = [&](const char* message) {
-    REQUIRE(store.events.Add({.object_type = "node", .object = "n", .message = message}));
+    REQUIRE(store.events.Add({Action::kNodeLost, NodeId("n"), {{"reason", message}}}));
   };
   add("oldest");
   store.Age("events", "timestamp", 100);
@@ -287,7 +283,7 @@ TEST_CASE("EventStore: the events of instances do not displace those about keys"
   CHECK(count("instance") == 3);
   CHECK(count("namespace") == 3);
   CHECK(store.events.List({.object_type = "namespace", .object = "web"})->at(0).message ==
-        "key d set");
+        "key d added");
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "node/store/cache/picture_reader.h"
 #include "node/store/schema.h"
 #include "node/store/store.h"
+#include "node/types/action.h"
 #include "tests/catch.h"
 #include "tests/host/private_mariadb.h"
 
@@ -121,9 +122,7 @@ struct TestStore : store::Store {
     REQUIRE(instances.Built(instances.Find(id).value(), {sha256}, Created(id)));
     return id;
   }
-  static Event Created(const InstanceId& id) {
-    return {.object_type = "instance", .object = id.value, .message = "instance created"};
-  }
+  static NewEvent Created(const InstanceId& id) { return {Action::kInstanceCreated, id}; }
 
   Instance Get(const InstanceId& id) { return instances.Find(id).value(); }
   /// The rows as n1 reads them.

@@ -31,6 +31,7 @@ class Life:
         self.members, self.old = [], seed % 3 == 0
         self.acknowledged, self.announced = [], set()
         self.disks = {}  # Maps each instance to its machine and the inode of its disk.
+        self.names = (f"box{number}" for number in itertools.count())
         self.backup = None  # Holds the backup's text, and the number of writes that it must have.
         self.writing, self.ended = threading.Lock(), threading.Event()
 
@@ -73,8 +74,10 @@ class Life:
 
     def add_instance(self):
         machine = self.random.choice(self.members)
-        # A create that waits could time out, and each repeat would make another instance.
-        uuid = json.loads(self.sf(f"--json --async continue instance create box 1 128 -d 1 -p {machine.name}"))["uuid"]
+        name = next(self.names)
+        # A create that times out may have worked, and its repeat would be refused.
+        self.sf(f"instance show {name} || {SF} --async continue instance create {name} 1 128 -d 1 -p {machine.name}")
+        uuid = json.loads(self.sf(f"--json instance show {name}"))["uuid"]
         self.wait(lambda: json.loads(self.sf(f"--json instance show {uuid}"))["state"] == "created", "it is created")
         self.disks[uuid] = machine, (machine.disk / f"shakenfist/instances/{uuid}/disk0.qcow2").stat().st_ino
         if self.random.random() < 0.7:

@@ -151,6 +151,7 @@ def main():
              *check_commands({path: text for path, text in pages.items()
                               if re.fullmatch(r"(README|docs/.*)\.md", path)}, reader(root)),
              *check_anchors(pages), *check_contents(pages), *check_tiers(files, reader(root)),
+             *check_cluster_names(files, reader(root)),
              *(f for path in files for f in check_mentions(path, text_of(root / path), pages))]
     found.sort()
     for path, line, message in found:
@@ -229,8 +230,8 @@ def check_anchors(pages):
 def check_contents(pages):
     """Checks that the README lists each page of the manual."""
     for path in pages:
-        if path.startswith("docs/") and not re.search(rf"(?m)^\| \[.*\]\({path}\) \|", pages["README.md"]):
-            yield path, 1, "the table in README.md has no row for this page"
+        if path.startswith("docs/") and not re.search(rf"(?m)^\| .*\]\({path}\)", pages["README.md"]):
+            yield path, 1, "the index in README.md does not link to this page"
 
 
 def check_mentions(path, text, pages):
@@ -244,6 +245,16 @@ def check_mentions(path, text, pages):
             yield path, number, f"there is no page '{page}'"
         elif heading and f"# {heading}\n" not in pages[page]:
             yield path, number, f"{page} has no heading '{heading}'"
+
+
+def check_cluster_names(files, read):
+    """Checks that no two functional modules name a cluster alike. In one lane, they would share its database."""
+    owners = {}
+    for path in (path for path in files if re.fullmatch(r"tests/functional/.*\.py", path)):
+        for number, line in enumerate(read(path).split("\n"), 1):
+            for name in re.findall(r'(?:^    prefix\b[\w, ]* = |\bNode\(.*\bname=)"([\w-]+)"', line):
+                if owners.setdefault(name, path) != path:
+                    yield path, number, f"{owners[name]} also has a cluster '{name}'"
 
 
 def check_file(path, text):
@@ -273,11 +284,15 @@ def check_file(path, text):
 def check_step(text):
     """Checks that a step of the schema only adds what an older daemon can ignore."""
     text = re.sub(r"--.*|'[^'\n]*'", "", text)
+    text_of_step = " ".join(text.upper().split())
     for statement in re.finditer(r"\S[^;]*;?", text):
         number = text[:statement.start()].count("\n") + 1
         words = " ".join(statement[0].upper().split())
         if altered := re.match(r"ALTER TABLE \S+ (.*)", words):
             for change in re.split(", ?", re.sub(r"\([^()]*\)", "", altered[1])):
+                default = re.fullmatch(r"ALTER COLUMN (\S+) SET DEFAULT \S+", change)
+                if default and f"ADD COLUMN {default[1]} " in text_of_step:
+                    continue  # Older daemons do not know this column.
                 if not re.match(r"ADD COLUMN |ADD KEY |MODIFY \S+ MEDIUMTEXT ", change) or " UNIQUE" in change:
                     yield number, "older daemons use this table: only ADD COLUMN, ADD KEY and a longer text are allowed"
                 elif "NOT NULL" in change and "DEFAULT" not in change:

@@ -38,6 +38,8 @@ class Rules(unittest.TestCase):
         self.catches("CASCADE", path, head + "CREATE TABLE u (a INT, FOREIGN KEY (a) REFERENCES t (a));\n")
         adding = "ALTER TABLE t ADD COLUMN a CHAR(4) NOT NULL DEFAULT ';,',\n  ADD KEY k (a, b);\n"
         self.passes(path, head + adding)
+        self.passes(path, head + adding + "ALTER TABLE t ALTER COLUMN a SET DEFAULT 0;\n")
+        self.catches("only ADD", path, head + adding + "ALTER TABLE t ALTER COLUMN b SET DEFAULT 0;\n")
 
     def test_a_code_block_that_was_wrapped_like_prose(self):
         self.catches("code fence", "docs/a.md", "```yaml network: version: 2\n```\n")
@@ -93,6 +95,13 @@ class Rules(unittest.TestCase):
         self.assertEqual([], list(check.check_mentions("x.cc", 'say("see \\"By hand\\" in docs/a.md");', pages)))
         self.assertEqual([("x.cc", 1, "there is no page 'docs/b.md'"), ("x.cc", 2, "docs/a.md has no heading 'Gone'")],
                          list(check.check_mentions("x.cc", '// docs/b.md\n"see \\"Gone\\" in docs/a.md"', pages)))
+
+    def test_two_modules_cannot_share_a_database(self):
+        first, second = "tests/functional/test_a.py", "tests/functional/test_b.py"
+        files = {first: '    prefix, port = "old", 1\n    prefix = "old"\n',
+                 second: '    prefix = "new"\nnode = Node(cluster().bed, "h3", name="old")\n'}
+        self.assertEqual([(second, 2, f"{first} also has a cluster 'old'")],
+                         list(check.check_cluster_names(files, files.get)))
 
     def test_the_readme_lists_each_page(self):
         pages = {"README.md": "[B](docs/b.md)\n| [A](docs/a.md) | Why? |\n", "docs/a.md": "", "docs/b.md": ""}

@@ -51,7 +51,6 @@ DONE = {
     "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
     "sf instance create win": ("tests/functional/instances/test_windows.py", '"--windows"'),
     "sf login": ("tests/functional/command_line/test_sf.py", '"login"'),
-    "sf instance create web1 1 2G": ("tests/functional/command_line/test_sf.py", '"2G"'),
     "sf instance create box": ("tests/functional/command_line/test_rebuild.py", '"create", "box"'),
     "sf run": ("tests/functional/command_line/test_run.py", '"--in", "source", "--out"'),
     "sf namespace limit": ("tests/functional/command_line/test_sf.py", '"namespace", "limit"'),
@@ -62,8 +61,6 @@ DONE = {
     "sf-node database admit": ("tests/package/provider", "sf-node database admit"),
     "sf group create": ("tests/functional/instances/test_groups.py", 'sf("create"'),
     "sf group publish": ("tests/functional/instances/test_groups.py", 'sf("publish"'),
-    "sf artifact upload": ("tests/functional/command_line/test_sf_files.py", '"artifact", "upload"'),
-    "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
     "cmake -B build": ("tests/package/test_install.py", '"ctest"'),
     "cmake --preset client": ("tests/package/client", "-DSF_CLIENT_ONLY=ON"),  # on Linux, with libc++
@@ -90,6 +87,10 @@ DONE = {
     "systemctl stop sf-node": ("tests/functional/nodes/test_clear_host.py", "node.stop()"),
     "sf-node clear-host": ("tests/functional/nodes/test_clear_host.py", 'tool("clear-host"'),
     "sf node delete": ("tests/functional/command_line/test_sf.py", '"node", "delete"'),
+    "sf sso set": ("tests/functional/access/test_sso.py", '"sso", "set"'),
+    "sf sso remove-user": ("tests/functional/access/test_people.py", '"remove-user"'),
+    "--email ann@example.edu": ("tests/functional/access/test_people.py", '"--email"'),
+    "/events?after=": ("tests/functional/api/test_events.py", "/events?after=now"),
     "sf-node members": ("tests/functional/nodes/test_cluster.py", 'tool("members"'),
 }
 

@@ -13,7 +13,9 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/http/message.h"
+#include "node/model/person.h"
 #include "node/types/error.h"
+#include "node/types/sso.h"
 
 namespace sf::api {
 namespace {
@@ -38,6 +40,13 @@ std::chrono::system_clock::time_point EndOf(const NamespaceKey& key) {
   using Clock = std::chrono::system_clock;
   if (key.expires_at == 0) return Clock::time_point::max();
   return Clock::time_point(std::chrono::seconds(key.expires_at));
+}
+
+/// This node may not know of her first login yet, so a key without a link passes.
+bool HasLostProvider(const NamespaceKey& key, const store::Picture& rows) {
+  if (!IsPerson(key.name)) return false;
+  const SsoProvider provider = SsoProvider::Parse(rows.cluster.sso);
+  return provider.issuer.empty() || !(key.hash.empty() || provider.HasLinked(key.hash));
 }
 
 bool IsSameSecret(std::string_view given, std::string_view known) {
@@ -66,6 +75,12 @@ std::string SignatureOf(std::string_view content, const std::string& secret) {
 
 bool Auth::HasExpired(const NamespaceKey& key) {
   return EndOf(key) <= std::chrono::system_clock::now();
+}
+
+bool Auth::IsValid(const store::Picture& rows, const NamespaceId& name_space,
+                   const std::string& key_name, const std::string& nonce) {
+  const NamespaceKey* const key = rows.FindKey(name_space, key_name);
+  return key != nullptr && key->nonce == nonce && !HasExpired(*key) && !HasLostProvider(*key, rows);
 }
 
 Caller Auth::CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
@@ -105,8 +120,22 @@ bool Auth::MayTry(const NamespaceId& name_space, const std::string& source) {
   return may;
 }
 
-Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::string& key,
-                                      const std::string& source) {
+tl::unexpected<Error> Auth::TooManyFailures(const std::string& source) {
+  return Because(
+      Reason::kTooManyRequests,
+      Fail(Code::kUnavailable, "too many failed logins from {}; try again later", source));
+}
+
+void Auth::EndAttempt(const NamespaceId& name_space, const std::string& source, bool is_good,
+                      bool is_wrong) {
+  ++(is_good ? figures_.good : is_wrong ? figures_.wrong : figures_.refused);
+  if (!is_wrong) return limit_.GiveBack(source, name_space.value);
+  // An unknown name is not recorded, because it may be a secret in the wrong field.
+  logins_.NoteFailure(rows_.Last()->keys.contains(name_space) ? name_space : kSystemNamespace,
+                      source);
+}
+
+Result<Auth::Match> Auth::FindSecret(const NamespaceId& name_space, const std::string& key) {
   constexpr const char* kRefusal = "unknown namespace or wrong key";
   const auto is_known = [&](const NamespaceKey& one) {
     return !HasExpired(one) && known_.Knows(one.hash, key);
@@ -126,35 +155,72 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
         [&](const NamespaceKey& one) {
           // Another thread may have checked the same key meanwhile, so a crowd with one key needs
           // only a few hashes.
-          return tried.insert(one.hash).second && (is_known(one) || Matches(one, key));
+          return !IsPerson(one.name) && tried.insert(one.hash).second &&
+                 (is_known(one) || Matches(one, key));
         },
         kRefusal);
     hashes_.GiveBack(name_space);
   }
-  if (found) known_.Remember(found->hash, key);
-  const bool wrong = !found && found.error().code == Code::kUnauthorized;
-  if (!wrong) limit_.GiveBack(source, name_space.value);
-  ++(found ? figures_.good : wrong ? figures_.wrong : figures_.refused);
-  return found;
+  if (!found) return tl::unexpected(found.error());
+  known_.Remember(found->hash, key);
+  return Match{*found, EndOf(*found)};
+}
+
+Result<Auth::Match> Auth::FindPerson(const NamespaceId& name_space,
+                                     const std::string& login_token) const {
+  const auto claims = Verify(WithoutLineEnd(login_token.substr(login_token.rfind(':') + 1)));
+  if (claims && (!claims->is_login_token || claims->name_space != name_space))
+    return Fail(Code::kUnauthorized, "token refused: it is no login token for this namespace");
+  auto key = claims ? KeyOf(*claims) : tl::unexpected(claims.error());
+  if (key) return Match{*key, claims->end};
+  if (key.error().code == Code::kUnauthorized) key.error().message += "; run sf login again";
+  return tl::unexpected(key.error());
+}
+
+Result<Auth::Match> Auth::Attempt(const NamespaceId& name_space, const std::string& key,
+                                  const std::string& source, bool is_session) {
+  auto match = NamespaceOfLoginToken(key).empty() ? FindSecret(name_space, key)
+                                                  : FindPerson(name_space, key);
+  EndAttempt(name_space, source, match.has_value(),
+             !match && match.error().code == Code::kUnauthorized);
+  if (match) {
+    logins_.NoteSuccess({"", name_space.value, match->key.name, source}, is_session,
+                        LoginLog::Clock::now());
+  }
+  return match;
 }
 
 Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string& key,
                                 const std::string& source, std::chrono::seconds lifetime) {
-  (void)rows_.Read();  // FindSecret() uses the last rows.
-  const NamespaceKey match = TRY(FindSecret(name_space, key, source));
-  const auto now = std::chrono::system_clock::now();
-  const auto end = std::min(now + lifetime, EndOf(match));
-  const json claims = {{"iss", zone_},
-                       {"sub", json::array({name_space.value, match.name}).dump()},
-                       {"nonce", match.nonce},
-                       {"iat", EpochSeconds(now)},
-                       {"nbf", EpochSeconds(now - kClocksDiffer)},
-                       {"exp", EpochSeconds(end)},
-                       {"jti", MakeUuid()}};
+  (void)rows_.Read();  // Attempt() uses the last rows.
+  const Match match = TRY(Attempt(name_space, key, source, lifetime > kTokenLifetime));
+  const Time now = std::chrono::system_clock::now();
+  const Time end = std::min<Time>(now + lifetime, match.end);
+  return Token{Sign({name_space, match.key.name, match.key.nonce, end}),
+               std::chrono::floor<std::chrono::seconds>(end - now),
+               CallerOf(name_space, match.key)};
+}
+
+std::string Auth::MakeLoginToken(const NamespaceId& name_space, const NamespaceKey& person,
+                                 std::chrono::seconds lifetime) const {
+  const Time end = std::min<Time>(std::chrono::system_clock::now() + lifetime, EndOf(person));
+  return fmt::format("{}{}:{}", kLoginTokenPrefix, name_space,
+                     Sign({name_space, person.name, person.nonce, end, /*is_login_token=*/true}));
+}
+
+std::string Auth::Sign(const Claims& claims) const {
+  const Time now = std::chrono::system_clock::now();
+  json fields = {{"iss", zone_},
+                 {"sub", json::array({claims.name_space.value, claims.key_name}).dump()},
+                 {"nonce", claims.nonce},
+                 {"iat", EpochSeconds(now)},
+                 {"nbf", EpochSeconds(now - kClocksDiffer)},
+                 {"exp", EpochSeconds(claims.end)},
+                 {"jti", MakeUuid()}};
+  if (claims.is_login_token) fields["login"] = true;
   const std::string content =
-      ToBase64Url(R"({"alg":"HS256","typ":"JWT"})") + "." + ToBase64Url(claims.dump());
-  return Token{content + "." + SignatureOf(content, secret_.Read()->used),
-               std::chrono::floor<std::chrono::seconds>(end - now), CallerOf(name_space, match)};
+      ToBase64Url(R"({"alg":"HS256","typ":"JWT"})") + "." + ToBase64Url(fields.dump());
+  return content + "." + SignatureOf(content, secret_.Read()->used);
 }
 
 // Nothing is parsed before the signature is verified, and the header chooses no algorithm.
@@ -172,16 +238,30 @@ Result<Auth::Claims> Auth::Verify(const std::string& token) const {
   try {
     const json claims = json::parse(FromBase64Url(content.substr(content.find('.') + 1)));
     const std::int64_t now = EpochSeconds(std::chrono::system_clock::now());
-    if (now > claims.at("exp").get<std::int64_t>())
-      return Fail(Code::kUnauthorized, "token refused: token expired");
+    const auto end = claims.at("exp").get<std::int64_t>();
+    if (now > end) return Fail(Code::kUnauthorized, "token refused: token expired");
     if (now < claims.value("nbf", now))
       return Fail(Code::kUnauthorized, "token refused: not valid yet; check the nodes' clocks");
     const json subject = json::parse(claims.at("sub").get<std::string>());
     return Claims{NamespaceId(subject.at(0).get<std::string>()), subject.at(1).get<std::string>(),
-                  claims.at("nonce").get<std::string>()};
+                  claims.at("nonce").get<std::string>(), Time(std::chrono::seconds(end)),
+                  claims.contains("login")};
   } catch (const json::exception&) {
     return Fail(Code::kUnauthorized, "token refused: invalid claims");
   }
+}
+
+Result<NamespaceKey> Auth::KeyOf(const Claims& claims) const {
+  NamespaceKey key = TRY(FindKey(
+      claims.name_space,
+      [&claims](const NamespaceKey& one) {
+        return one.name == claims.key_name && one.nonce == claims.nonce;
+      },
+      IsPerson(claims.key_name)
+          ? "token refused: its invitation was removed or replaced, or has expired"
+          : "token refused: its key was deleted or replaced, or has expired"));
+  if (!HasLostProvider(key, *rows_.Last())) return key;
+  return Fail(Code::kUnauthorized, "token refused: single sign-on was changed or turned off");
 }
 
 // See RFC 7617.
@@ -192,13 +272,10 @@ Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::
     return Fail(Code::kUnauthorized, "invalid Basic credentials: expected NAMESPACE:KEY in base64");
   }
   const NamespaceId name_space(text->substr(0, colon));
-  if (!MayTry(name_space, source)) {
-    return Because(
-        Reason::kTooManyRequests,
-        Fail(Code::kUnavailable, "too many failed logins from {}; try again later", source));
-  }
-  const NamespaceKey key = TRY(FindSecret(name_space, text->substr(colon + 1), source));
-  return CallerOf(name_space, key);
+  if (!MayTry(name_space, source)) return TooManyFailures(source);
+  return CallerOf(
+      name_space,
+      TRY(Attempt(name_space, text->substr(colon + 1), source, /*is_session=*/false)).key);
 }
 
 Result<Caller> Auth::Authenticate(std::string_view authorization, const std::string& source) {
@@ -215,12 +292,9 @@ Result<Caller> Auth::Authenticate(std::string_view authorization, const std::str
     return Fail(Code::kUnauthorized, "token refused: too long");
   }
   const Claims claims = TRY(Verify(std::string(authorization)));
-  const NamespaceKey key = TRY(FindKey(
-      claims.name_space,
-      [&claims](const NamespaceKey& one) {
-        return one.name == claims.key_name && one.nonce == claims.nonce;
-      },
-      "token refused: its key was deleted or replaced, or has expired"));
+  if (claims.is_login_token)
+    return Fail(Code::kUnauthorized, "token refused: send a login token as the key of POST /auth");
+  const NamespaceKey key = TRY(KeyOf(claims));
   return CallerOf(claims.name_space, key);
 }
 

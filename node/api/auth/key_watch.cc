@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "node/api/auth/auth.h"
+
 namespace sf::api {
 
 struct KeyWatch::Use {
@@ -16,14 +18,22 @@ struct KeyWatch::Use {
       : name_space(ticket.actor.name_space), key(ticket.actor.key), nonce(ticket.key_nonce) {}
 
   Result<void> Check() const {
-    if (is_deleted) return Fail(Code::kUnauthorized, "the key {} was deleted", key);
-    return {};
+    if (!has_ended) return {};
+    return Fail(Code::kUnauthorized, "the key {} was deleted or replaced, or has expired", key);
+  }
+  bool IsValidIn(const store::Picture& rows) const {
+    return Auth::IsValid(rows, name_space, key, nonce);
+  }
+  /// Cached rows may lack a new key, but the expiry that they have for a known one is final.
+  bool HasExpiredIn(const store::Picture& rows) const {
+    const NamespaceKey* const known = rows.FindKey(name_space, key);
+    return known != nullptr && known->nonce == nonce && Auth::HasExpired(*known);
   }
 
   const NamespaceId name_space;
   const std::string key;
-  std::string nonce;
-  std::atomic<bool> is_deleted = false;
+  const std::string nonce;
+  std::atomic<bool> has_ended = false;
 };
 
 struct KeyWatch::Uses {
@@ -61,27 +71,15 @@ class KeyWatch::Watched : public ByteStream {
   const std::shared_ptr<Uses> uses_;
 };
 
-KeyWatch::KeyWatch(store::CurrentPicture& rows, const store::NamespaceStore& namespaces)
-    : rows_(rows), namespaces_(namespaces), uses_(std::make_shared<Uses>()) {}
-
-bool KeyWatch::IsDeleted(const store::FreshRows& rows, Use& use) const {
-  const NamespaceKey* const key = rows->FindKey(use.name_space, use.key);
-  if (key == nullptr) return true;
-  if (key->nonce == use.nonce) return false;
-  // A new key may have got the name of a deleted one.
-  const auto deleted = namespaces_.WasKeyDeleted(use.nonce);
-  if (deleted && !*deleted) use.nonce = key->nonce;
-  return deleted.value_or(false);
-}
+KeyWatch::KeyWatch(store::CurrentPicture& rows) : rows_(rows), uses_(std::make_shared<Uses>()) {}
 
 Result<void> KeyWatch::Check(const Ticket& ticket) const {
   Use use(ticket);
   if (use.key.empty()) return {};
   const store::Reading known = rows_.Read();
-  const NamespaceKey* const key = known.picture->FindKey(use.name_space, use.key);
-  if (known.stale || (key != nullptr && key->nonce == use.nonce)) return {};
+  if (known.stale || use.IsValidIn(*known.picture)) return {};
   const auto rows = rows_.Fresh();
-  use.is_deleted = rows && IsDeleted(*rows, use);
+  use.has_ended = rows && !use.IsValidIn(**rows);
   return use.Check();
 }
 
@@ -97,12 +95,12 @@ void KeyWatch::Sweep() {
     const std::lock_guard lock(uses_->mutex);
     return uses_->sockets;
   }();
-  if (listed.empty() || rows_.away()) return;
-  const auto rows = rows_.Fresh();
-  if (!rows) return;
+  if (listed.empty()) return;
+  const bool is_fresh = !rows_.away() && rows_.Fresh();
+  const auto rows = rows_.Last();
   for (const auto& [use, socket] : listed) {
-    if (!IsDeleted(*rows, *use)) continue;
-    use->is_deleted = true;
+    if (is_fresh ? use->IsValidIn(*rows) : !use->HasExpiredIn(*rows)) continue;
+    use->has_ended = true;
     const std::lock_guard lock(uses_->mutex);
     if (uses_->sockets.contains(use)) ::shutdown(socket, SHUT_RDWR);  // This wakes an idle stream.
   }

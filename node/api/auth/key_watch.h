@@ -6,28 +6,27 @@
 
 #include "node/api/auth/ticket.h"
 #include "node/protocols/byte_stream.h"
-#include "node/store/access/namespace_store.h"
 #include "node/store/cache/current_picture.h"
 
 namespace sf::api {
 
-/// Ends the streams of deleted keys. Those of a replaced or expired key stay, so that jobs outlive
-/// a change of their key. Root on a node has no key.
+/// Ends the streams of a key that is deleted or replaced, or has expired. Root on a node has no
+/// key.
 ///
 /// Thread: HTTP or worker (blocks).
 class KeyWatch {
  public:
   static constexpr std::chrono::seconds kPeriod{3};
 
-  KeyWatch(store::CurrentPicture& rows, const store::NamespaceStore& namespaces);
+  explicit KeyWatch(store::CurrentPicture& rows);
 
-  /// kUnauthorized if the ticket's key was deleted.
+  /// kUnauthorized if the ticket's key has ended.
   Result<void> Check(const Ticket& ticket) const;
-  /// Returns `stream`, which now fails when the ticket's key is deleted. It may outlive this
+  /// Returns `stream`, which now fails when the ticket's key ends. It may outlive this
   /// object.
   std::unique_ptr<ByteStream> Watch(const Ticket& ticket, std::unique_ptr<ByteStream> stream);
-  /// Call every kPeriod, on one thread at a time. It reads the rows only if a stream is open, and
-  /// ends nothing while the database is away.
+  /// Call every kPeriod, on one thread at a time. It reads the rows only if a stream is open.
+  /// While the database is down, only an expiry ends a stream.
   void Sweep();
 
  private:
@@ -35,11 +34,7 @@ class KeyWatch {
   struct Uses;
   class Watched;
 
-  /// After a replacement, `use` gets the new nonce.
-  bool IsDeleted(const store::FreshRows& rows, Use& use) const;
-
   store::CurrentPicture& rows_;
-  const store::NamespaceStore& namespaces_;
   const std::shared_ptr<Uses> uses_;
 };
 

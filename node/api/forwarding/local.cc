@@ -14,6 +14,7 @@
 #include "node/base/terminal_text.h"
 #include "node/model/snapshot.h"
 #include "node/protocols/tcp_port.h"
+#include "node/types/action.h"
 #include "node/types/console_signs.h"
 
 namespace sf::api {
@@ -92,8 +93,7 @@ Result<std::string> LocalInstances::OpenScreen(const Instance& instance,
     return hypervisor_.OpenScreen(id, kScreenValidity);
   }));
   // The password must not be in an event or the log, only in the answer.
-  TRY(store_.events.Add(
-      {.object_type = "instance", .object = instance.uuid.value, .message = "screen opened"}));
+  TRY(store_.events.Add({Action::kScreenOpened, instance.uuid}));
   return fmt::format(
       "[virt-viewer]\ntype={}\nhost={}\nport={}\npassword={}\ntitle={}\ndelete-this-file=1\n",
       screen.type, screen_host_, screen.port, screen.password, instance.spec.name);
@@ -118,11 +118,11 @@ std::string LocalInstances::ConsoleEnd(const InstanceId& instance) const {
 }
 
 // Without waiting: consoles have to work while the database is away.
-void LocalInstances::Note(const InstanceId& instance, const std::string& message) {
-  (void)workers_.Submit("events of streams", [this, instance, message] {
-    const auto noted = store_.events.Add(
-        {.object_type = "instance", .object = instance.value, .message = message});
-    if (!noted) log::Warn("no event instance={} message={}", instance, message);
+void LocalInstances::Note(const NewEvent& event) {
+  (void)workers_.Submit("events of streams", [this, event] {
+    if (!store_.events.Add(event))
+      log::Warn("no event instance={} message={}", event.object.key,
+                MessageOf(event.action, event.extra));
   });
 }
 
@@ -140,7 +140,7 @@ Result<BlobId> LocalInstances::Screenshot(const Instance& instance) {
                                 .type = "other",
                                 .source_url = SnapshotUrl(instance.uuid, "screenshot"),
                                 .blob = blob.uuid,
-                                .message = "screenshot taken"}));
+                                .action = Action::kScreenshotTaken}));
   return blob.uuid;
 }
 

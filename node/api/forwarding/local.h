@@ -68,7 +68,7 @@ class LocalInstances {
   /// The last lines of a console's output.
   std::string ConsoleEnd(const InstanceId& instance) const;
   /// Adds an event to the instance, without waiting.
-  void Note(const InstanceId& instance, const std::string& message);
+  void Note(const NewEvent& event);
   /// Stores a PNG of its screen as the newest version of an artifact, which keeps the last few.
   Result<BlobId> Screenshot(const Instance& instance);
 

@@ -18,6 +18,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/web_socket.h"
+#include "node/types/action.h"
 #include "node/types/endpoints/instances.h"
 
 namespace sf::api {
@@ -98,7 +99,8 @@ class Streams::Visit {
     }
     const auto took = std::chrono::steady_clock::now() - begun_;
     if (!is_noted_ || (ticket_.to == Ticket::To::kTcp && took < kLongUse)) return;
-    Note(fmt::format("closed after {} s", std::chrono::round<std::chrono::seconds>(took).count()));
+    Note(Action::kStreamClosed,
+         {{"seconds", std::chrono::round<std::chrono::seconds>(took).count()}});
   }
   Visit(const Visit&) = delete;
   Visit& operator=(const Visit&) = delete;
@@ -115,7 +117,7 @@ class Streams::Visit {
   }
 
   void NoteUse() {
-    if (!std::exchange(is_noted_, true)) Note("opened by " + ticket_.user);
+    if (!std::exchange(is_noted_, true)) Note(Action::kStreamOpened, {{"user", ticket_.user}});
   }
 
   /// Why the connection has ended, if somebody has taken over.
@@ -134,9 +136,10 @@ class Streams::Visit {
     return Fail(Code::kConflict, "{} has taken over the console", reader_->successor);
   }
 
-  void Note(const std::string& what) const {
+  void Note(Action action, nlohmann::json extra) const {
     const ActorScope acting(ticket_.actor);
-    local_.Note(ticket_.instance, fmt::format("{} {}", ticket_.Target(), what));
+    extra["target"] = ticket_.Target();
+    local_.Note({action, ticket_.instance, std::move(extra)});
   }
 
   const Ticket ticket_;

@@ -5,10 +5,12 @@
 #include <cctype>
 #include <set>
 
+#include "node/api/contents.h"
 #include "node/api/openapi/schemas.h"
 #include "node/api/openapi/texts.h"
 #include "node/api/query_options.h"
 #include "node/base/text.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api {
 namespace openapi {
@@ -79,7 +81,7 @@ std::set<int> ErrorsOf(const Route& route) {
   if (!route.request->fields.empty()) errors.insert(400);
   if (endpoint.access == Access::kPublic) return errors;
   errors.insert({401, 503});
-  if (endpoint.method != endpoints::kGet || endpoint.access == Access::kControl) errors.insert(403);
+  if (NeedsFullKey(endpoint)) errors.insert(403);
   return errors;
 }
 
@@ -98,6 +100,10 @@ ordered_json Answers(const Route& route, Schemas& schemas) {
     // A choice of two schemas would make each real answer awkward in a generated client.
     done["description"] = "Done. With dry_run, the response has the schema in x-dry-run.";
     done["x-dry-run"] = schemas.Of(*route.dry_run_answer, Direction::kAnswer);
+  }
+  if (endpoint.id == endpoints::kListEvents.id) {
+    done["description"] = "Done. With after, the response has the schema in x-after.";
+    done["x-after"] = schemas.Of(*ShapeOf<EventPage>(), Direction::kAnswer);
   }
   ordered_json answers = {{"200", done}};
   if (endpoint.has_etag) {

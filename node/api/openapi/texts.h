@@ -68,6 +68,7 @@ inline constexpr auto kPathNames = std::to_array<std::pair<std::string_view, std
     {"uuid", "UUID"},
     {"name", "The object's name"},
     {"key", "The name of the key"},
+    {"email", "The e-mail address of the person"},
     {"other", "The name of the other namespace"},
     {"file", "app.js, app.css, …"},
     {"path", "chart.js, xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js"},

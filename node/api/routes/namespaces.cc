@@ -7,6 +7,8 @@
 
 #include "node/api/resources.h"
 #include "node/base/release.h"
+#include "node/base/text.h"
+#include "node/control/access/added_ssh_keys.h"
 #include "node/control/access/cleaning.h"
 #include "node/control/access/keys.h"
 #include "node/control/access/namespaces.h"
@@ -16,16 +18,6 @@
 
 namespace sf::api::namespaces {
 namespace {
-
-/// Clients do not know 429, but for them any answer to a login except 200 is a failure. People and
-/// proxies learn the reason.
-http::Response TooManyLogIns(const std::string& source) {
-  constexpr int kTooManyRequests = 429;
-  http::Response refused = http::ErrorResponse(
-      kTooManyRequests, fmt::format("too many failed logins from {}; try again later", source));
-  refused.headers.emplace_back("Retry-After", "5");
-  return refused;
-}
 
 Answer Welcome(Context& api, const Call& call, const Auth::Token& token) {
   SessionView session{.access_token = token.text,
@@ -52,7 +44,7 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
   const std::string& source = call.request.remote_address;
   const std::chrono::seconds lifetime =
       request.session ? Auth::kSessionLifetime : Auth::kTokenLifetime;
-  if (!api.auth.MayTry(name_space, source)) return TooManyLogIns(source);
+  if (!api.auth.MayTry(name_space, source)) return Auth::TooManyFailures(source);
   return Welcome(api, call, TRY(api.auth.LogIn(name_space, request.key, source, lifetime)));
 }
 
@@ -111,10 +103,19 @@ Result<std::vector<KeyView>> ListKeyHistory(Context& api, const Call& call) {
   return views;
 }
 
+/// Returns the {key} of the path. An address may be typed in any case.
+std::string KeyNameIn(const Call& call) {
+  const std::string& name = call.names.at(1);
+  return IsPerson(name) ? Lowered(name) : name;
+}
+
 Result<KeyGrantsView> ShowKeyGrants(Context& api, const Call& call) {
   const NamespaceId name = TRY(Resolve(api, call)).name;
-  return View(TRY(api.store.grants.FindGrantsOf(name, call.names.at(1), call.caller.Managed())),
-              call.caller);
+  const std::string key = KeyNameIn(call);
+  KeyGrantsView view =
+      View(TRY(api.store.grants.FindGrantsOf(name, key, call.caller.Managed())), call.caller);
+  if (IsPerson(key)) view.ssh_keys = TRY(control::FindAddedSshKeys(api.control, call.caller, key));
+  return view;
 }
 
 Edited AmountsOf(const NamespaceId& name, std::string_view noun, Limits Namespace::* amounts) {
@@ -184,8 +185,11 @@ Result<std::string> ReplaceNamedKey(Context& api, const Call& call, const KeyReq
 
 Result<KeyGrantsView> DeleteKey(Context& api, const Call& call) {
   const Namespace space = TRY(Resolve(api, call));
-  return View(TRY(control::DeleteKey(api.control, call.caller, space, call.names.at(1))),
-              call.caller);
+  const std::string key = KeyNameIn(call);
+  KeyGrantsView view =
+      View(TRY(control::DeleteKey(api.control, call.caller, space, key)), call.caller);
+  if (IsPerson(key)) view.ssh_keys = TRY(control::FindAddedSshKeys(api.control, call.caller, key));
+  return view;
 }
 
 /// Prefers a node that is up.

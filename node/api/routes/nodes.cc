@@ -5,6 +5,7 @@
 #include "node/api/resources.h"
 #include "node/base/uuid.h"
 #include "node/control/nodes/nodes.h"
+#include "node/types/action.h"
 
 namespace sf::api::nodes {
 namespace {
@@ -12,15 +13,17 @@ namespace {
 /// The capacity and usage of a node, as the event that clients look for. It is not stored, but made
 /// from the node's row, which is as new as its last heartbeat.
 Event ResourcesOf(const NodeRecord& node) {
+  const ActionSpec& action = SpecOf(Action::kNodeResources);
   return {
       .object_type = "node",
       .object = node.name.value,
-      .type = "resources",
-      .message = "resources",
+      .type = std::string(action.type),
+      .message = std::string(action.text),
       .extra = ToApi(ResourcesExtra{node.limit.cpus, node.used.cpus, node.limit.memory_mb,
                                     node.used.memory_mb, node.limit.disk_gb, node.used.disk_gb}),
       .node = node.name.value,
-      .timestamp = node.last_seen};
+      .timestamp = node.last_seen,
+      .action = std::string(action.name)};
 }
 
 Result<std::vector<NodeView>> List(Context& api, const Call& call) {

@@ -108,9 +108,10 @@ const std::vector<Noun>& Nouns() {
     noun.is_rare = true;
     return noun;
   };
-  static const std::vector<Noun> nouns = {
-      InstanceNoun(),  ImageNoun(), GroupNoun(),          NetworkNoun(),    InterfaceNoun(),
-      NamespaceNoun(), NodeNoun(),  rare(ArtifactNoun()), rare(BlobNoun()), rare(LabelNoun())};
+  static const std::vector<Noun> nouns = {InstanceNoun(),   ImageNoun(),      GroupNoun(),
+                                          NetworkNoun(),    InterfaceNoun(),  NamespaceNoun(),
+                                          SsoNoun(),        NodeNoun(),       rare(ArtifactNoun()),
+                                          rare(BlobNoun()), rare(LabelNoun())};
   return nouns;
 }
 

@@ -157,6 +157,7 @@ Noun ArtifactNoun();
 Noun BlobNoun();
 Noun LabelNoun();
 Noun NodeNoun();
+Noun SsoNoun();
 const std::vector<Noun>& Nouns();
 /// The verbs without a noun, such as `sf run`.
 const std::vector<Verb>& Commands();

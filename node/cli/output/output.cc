@@ -215,8 +215,8 @@ std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects,
   return columns;
 }
 
-std::string RenderTable(const View& view, const json& objects, Style style) {
-  return RenderRows(RowsOf(ColumnsFor(view.columns, objects, style), objects, style), style);
+std::string RenderObjects(const std::vector<Column>& columns, const json& objects, Style style) {
+  return RenderRows(RowsOf(ColumnsFor(columns, objects, style), objects, style), style);
 }
 
 std::string RenderRecord(const View& view, const json& object, Style style) {
@@ -226,7 +226,7 @@ std::string RenderRecord(const View& view, const json& object, Style style) {
     const json objects = ValueAt(object, part.field);
     if (!objects.is_array() || objects.empty()) continue;
     text += style == Style::kSimple ? "\n" : fmt::format("\n{}\n", part.title);
-    text += RenderRows(RowsOf(part.columns, objects, style), style);
+    text += RenderObjects(part.columns, objects, style);
   }
   return text;
 }
@@ -349,7 +349,7 @@ std::string Render(const View& view, Style style, const std::string& answer) {
     case View::Kind::kText: return style.columns > 0 ? WithoutTerminalQueries(answer) : answer;
     case View::Kind::kLines: return RenderLines(parsed);
     case View::Kind::kTable:
-      return RenderTable(view, parsed.is_array() ? parsed : json::array(), style);
+      return RenderObjects(view.columns, parsed.is_array() ? parsed : json::array(), style);
     case View::Kind::kRecord: return parsed.is_object() ? RenderRecord(view, parsed, style) : "";
   }
   return "";

@@ -42,6 +42,11 @@ std::string CommentOf(const std::string& text) {
 
 Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
   LabObjects present = TRY(ReadNamespace(client));
+  if (client.is_read_only()) {
+    return Fail(Code::kConflict,
+                "cannot export with a read-only key: the file would lack the user data, so "
+                "applying it would replace instances. Use a key with full rights");
+  }
   WarnOfLeavingNetworks(present);
   if (Has(given, "name")) TRY(KeepOnlyObjectsOf(Text(given, "name"), present));
   std::map<std::string, std::vector<DnsEntry>> dns;

@@ -36,7 +36,8 @@ Result<std::string> AuthoritiesToPin(ApiClient& client) {
 Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name,
                                       const InvitationRequest& request, std::string& answer) {
   auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
-  if (made || made.error().code != Code::kNotFound || request.parent) return made;
+  if (made || made.error().code != Code::kNotFound || request.parent || !made.error().field.empty())
+    return made;
   return Fail(Code::kUnauthorized, "only the system namespace may do this");
 }
 
@@ -53,6 +54,8 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   InvitationRequest request;
   if (Has(given, "keyname")) request.key_name = Text(given, "keyname");
   if (request.key_name == "") return Fail(Code::kInvalid, "--keyname is empty");
+  if (Has(given, "email")) request.email = Text(given, "email");
+  if (request.email == "") return Fail(Code::kInvalid, "--email is empty");
   request.replace = Has(given, "replace");
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
@@ -64,7 +67,6 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   const std::string authorities = TRY(AuthoritiesToPin(client));
   std::string answer;
   const InvitationView made = TRY(MakeInvitation(client, name, request, answer));
-  const std::string& key = made.key;
 
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.
@@ -76,23 +78,26 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
     urls.insert(urls.begin(), *made.public_url);
   }
   urls.resize(std::min(urls.size(), kShownUrls));
-  const std::string line =
-      fmt::format("sf login {} --namespace {} --key {}{}\n", fmt::join(urls, ","), name, key,
-                  authorities.empty() ? "" : " --fingerprint " + FingerprintOf(authorities));
-  // Browsers send no fragment, so the key reaches no log of a proxy.
-  const std::string link = fmt::format("{}{}#/login/{}/{}\n", urls[0], endpoints::kGetWebPage.path,
-                                       PercentEncoded(name), key);
+  std::string line = fmt::format("sf login {}", fmt::join(urls, ","));
+  std::string link = urls[0] + std::string(endpoints::kGetWebPage.path);
+  if (made.key) {
+    line += fmt::format(" --namespace {} --key {}", name, *made.key);
+    // Browsers send no fragment, so the key reaches no log of a proxy.
+    link += fmt::format("#/login/{}/{}", PercentEncoded(name), *made.key);
+  }
+  if (!authorities.empty()) line += " --fingerprint " + FingerprintOf(authorities);
   if (style == Style::kJson) {
     json shown = json::parse(answer);
-    shown.update({{"link", Trimmed(link)}, {"command", Trimmed(line)}});
+    shown.update({{"link", link}, {"command", line}});
     return Outcome{Render(Json(), style, JsonText(shown))};
   }
-  if (Has(given, "link")) return Outcome{link};
-  if (style.columns == 0) return Outcome{line};
-  return Outcome{
-      fmt::format("Send these to {} securely, as you would a password.\n\nIn a browser:\n  {}\nIn "
-                  "a terminal:\n  {}{}",
-                  name, link, line, DescribeReach(made))};
+  if (Has(given, "link")) return Outcome{link + '\n'};
+  if (style.columns == 0) return Outcome{line + '\n'};
+  const std::string heading =
+      made.email ? fmt::format("{} can now log in to {} with single sign-on.", *made.email, name)
+                 : fmt::format("Send these to {} securely, as you would a password.", name);
+  return Outcome{fmt::format("{}\n\nIn a browser:\n  {}\n\nIn a terminal:\n  {}\n{}", heading, link,
+                             line, DescribeReach(made))};
 }
 
 }  // namespace
@@ -100,7 +105,8 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
 Verb InviteVerb() {
   Verb verb = MakeVerb(
       "invite", endpoints::kInvite,
-      "Create a key, and the namespace if needed. Print a login link and command (only the command "
+      "Create a key or invite a person, and create the namespace if needed. Print a login link and "
+      "command (only the command "
       "when piped). A quota can be set only for a new namespace.",
       "invite ann", Lines(),
       WithQuotaFlags(
@@ -109,8 +115,16 @@ Verb InviteVerb() {
            {"--keyname NAME",
             "name of the key; required if another namespace already has one (default: invited- "
             "followed by digits)"},
-           {"--replace", "with --keyname: replace the key if it exists", {}, Type::kSwitch},
-           {"--read-only", "the key may read everything, but change nothing", {}, Type::kSwitch},
+           {"--email ADDRESS",
+            "invite this person, who logs in with single sign-on instead of a key"},
+           {"--replace",
+            "with --keyname: replace the key if it exists; with --email: end her sessions",
+            {},
+            Type::kSwitch},
+           {"--read-only",
+            "the key sees state, but no contents, and changes nothing",
+            {},
+            Type::kSwitch},
            {"--expires DURATION", "expire the key after this time: 12h, 30d"},
            {"--parent NAMESPACE", kParentHelp}}));
   verb.run = &Invite;

@@ -39,8 +39,8 @@ std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
           {"keyname", "name of the key", name_field},
           {"key", "the key itself, at least 12 characters, or - to read it from standard input",
            &KeyRequest::key, Type::kSecret},
-          {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
-           Type::kSwitch},
+          {"--read-only", "the key sees state, but no contents, and changes nothing",
+           &KeyRequest::read_only, Type::kSwitch},
           {"--expires DURATION", "expire the key after this time: 12h, 30d",
            &KeyRequest::expires_in, Type::kSeconds}};
 }
@@ -75,28 +75,46 @@ Result<Outcome> DeleteKey(ApiClient& client, const Arguments& given, Style style
   std::string response;
   const KeyGrantsView grants = TRY(client.Call(
       endpoints::kDeleteKey, {Text(given, "namespace"), deleted}, {}, {.text = &response}));
-  json lines = json::array();
+  const json lines = DescribeGrants(grants, deleted);
+  return Outcome{Render(Lines(), style, style == Style::kJson ? response : JsonText(lines))};
+}
+
+}  // namespace
+
+std::vector<std::string> DescribeGrants(const KeyGrantsView& grants, const std::string& deleted) {
+  const std::string origin = deleted.find('@') == std::string::npos ? "key " + deleted : deleted;
+  std::vector<std::string> lines;
   for (const KeyView& key : grants.keys) {
     lines.push_back(
-        fmt::format("key {0} of {1} originates from key {2} and is still valid; to delete it: sf "
-                    "namespace delete-key {1} {0}",
-                    key.name, key.name_space, deleted));
+        fmt::format("key {0} of {1} originates from {2} and is still valid; to delete it: sf "
+                    "namespace delete-key {1} {3}",
+                    key.name, key.name_space, origin,
+                    HasOnlyAlphanumerics(key.name, "@.-_+") ? key.name : ShellQuoted(key.name)));
   }
   for (const GrantedTrustView& trust : grants.trusts) {
     lines.push_back(
-        fmt::format("{0} still trusts {1}, a trust that originates from key {2}; to remove it: sf "
+        fmt::format("{0} still trusts {1}, a trust that originates from {2}; to remove it: sf "
                     "namespace remove-trust {0} {1}",
-                    trust.name_space, trust.trusted, deleted));
+                    trust.name_space, trust.trusted, origin));
+  }
+  for (const GrantedSshKeyView& key : grants.ssh_keys) {
+    const std::string object = key.name_space + "/" + key.object;
+    const std::string remedy =
+        key.object_type == "group"
+            ? fmt::format("replace it: sf group set {} --sshkey FILE", object)
+            : fmt::format("remove it: sf instance remove-key {} {}", object,
+                          ShellQuoted(key.public_key));
+    lines.push_back(
+        fmt::format("{} {} still has an SSH key that {} has added here or elsewhere ({}); to {}",
+                    key.object_type, object, origin, key.name, remedy));
   }
   if (!grants.untraced_keys.empty()) {
     lines.push_back(
         fmt::format("these keys are from an older release, so {} may have set them: {:.1000}",
                     deleted, fmt::to_string(fmt::join(grants.untraced_keys, ", "))));
   }
-  return Outcome{Render(Lines(), style, style == Style::kJson ? response : JsonText(lines))};
+  return lines;
 }
-
-}  // namespace
 
 Verb ListKeysVerb() {
   Verb verb = MakeVerb("keys", endpoints::kListKeyHistory,
@@ -120,11 +138,11 @@ Verb UpdateKeyVerb() {
 }
 
 Verb DeleteKeyVerb() {
-  Verb verb =
-      MakeVerb("delete-key", endpoints::kDeleteKey,
-               "Delete a key, and list the keys and trusts created with it. Those are kept.",
-               "delete-key team1 deploy", Nothing(),
-               {{"namespace", "its name"}, {"keyname", "name of the key"}});
+  Verb verb = MakeVerb("delete-key", endpoints::kDeleteKey,
+                       "Delete a key or a person's invitation, and list the keys and trusts "
+                       "created with it. Those are kept, and so are SSH keys in guests.",
+                       "delete-key team1 deploy", Nothing(),
+                       {{"namespace", "its name"}, {"keyname", "name of the key"}});
   verb.run = &DeleteKey;
   return Confirmed({.loss = &LossOfEach<&LossOfLastKey>}, std::move(verb));
 }

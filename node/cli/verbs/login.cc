@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iostream>
 
 #include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
@@ -14,6 +15,7 @@
 #include "node/client/login_file.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/service.h"
+#include "node/types/endpoints/sso.h"
 
 namespace sf::cli {
 namespace {
@@ -61,6 +63,27 @@ Result<void> CheckIsNotPlain(const std::string& url) {
               "{} does not speak HTTPS, so your key was not sent; to send it unencrypted, run sf "
               "login {}",
               url, plain);
+}
+
+/// Tells where to get a login token, if the cluster has single sign-on. Returns the prompt.
+Result<std::string> OfferSingleSignOn(Flags flags, const Environment& environment) {
+  flags.key = flags.name_space = "unknown";  // Settings need both.
+  Settings settings = TRY(ReadSettings(flags, environment, {}));
+  settings.key.clear();
+  const auto response = ApiClient(settings).Call(endpoints::kGetSso);
+  // A person without a key would never get past the prompt to see this error.
+  if (!response && response.error().code == Code::kUnavailable) {
+    TRY(CheckIsNotPlain(settings.url));
+    return tl::unexpected(response.error());
+  }
+  const SsoView sso = response.value_or(SsoView());
+  if (!sso.issuer) return "Key: ";
+  std::string page = settings.url + std::string(endpoints::kGetWebPage.path);
+  if (!sso.redirect_urls.empty() && std::ranges::count(sso.redirect_urls, page) == 0)
+    page = sso.redirect_urls.front();
+  std::cerr << fmt::format(
+      "To log in with single sign-on, open this in any browser:\n  {}#/sso/cli\n", page);
+  return "Token from that page, or a key: ";
 }
 
 /// kConflict if a variable takes precedence over `login`.
@@ -123,8 +146,14 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
     const std::string text = TRY(std::move(authorities));
     chosen.cacert = TRY(TRY(LoginFile::Open(environment)).SaveAuthorities(text));
   }
-  if (chosen.key.empty()) chosen.key = WithoutLineEnd(ReadHiddenLine("Key: "));
+  if (chosen.key.empty())
+    chosen.key =
+        WithoutLineEnd(ReadHiddenLine(TRY(OfferSingleSignOn(chosen, environment)).c_str()));
   if (chosen.key.empty()) return Fail(Code::kInvalid, "no key specified");
+  if (const std::string token(Trimmed(chosen.key)); !NamespaceOfLoginToken(token).empty()) {
+    chosen.key = token;
+    chosen.name_space = NamespaceOfLoginToken(token);
+  }
   const Settings settings = TRY(ReadSettings(chosen, environment, {}));
   ApiClient client(settings);
   if (const auto known = client.Call(endpoints::kGetNamespace, {settings.name_space}); !known) {
@@ -167,7 +196,10 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
       key != environment.end() && !key->second.empty())
     Warn("SHAKENFIST_KEY is set, and still logs you in");
   return fmt::format(
-      "Logged out of {}; its key stays valid until it is deleted\n{}", LoginFile::NameOf(login),
+      "Logged out of {}; {}\n{}", LoginFile::NameOf(login),
+      NamespaceOfLoginToken(TextAt(login, "key")).empty()
+          ? "its key stays valid until it is deleted"
+          : "its token stays valid until it expires",
       file.List().empty() ? "" : "Switch to another login with sf use:\n" + file.List());
 }
 

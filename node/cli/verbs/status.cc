@@ -123,7 +123,7 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
 }
 
 /// Reads a date, or a duration such as "2h", which means that long ago.
-Result<std::int64_t> ReadSince(const std::string& text) {
+Result<std::int64_t> ReadTime(const std::string& flag, const std::string& text) {
   if (const auto moment = ReadMoment(text, std::time(nullptr))) {
     if (moment->may_be_utc)
       Warn(fmt::format(
@@ -131,24 +131,25 @@ Result<std::int64_t> ReadSince(const std::string& text) {
           text));
     return moment->seconds;
   }
-  const auto seconds = Seconds("--since", text);
+  const auto seconds = Seconds(flag, text);
   if (seconds) return std::max<std::int64_t>(std::time(nullptr) - *seconds, 0);
   return Fail(Code::kInvalid,
-              "invalid --since '{}': expected a duration like 2h or 7d, or a date like 2026-03-01 "
+              "invalid {} '{}': expected a duration like 2h or 7d, or a date like 2026-03-01 "
               "14:00 or 2026-03-01T13:00Z",
-              text);
+              flag, text);
 }
+
+constexpr std::int64_t kEventsPerPage = 1000;
 
 /// Returns up to `most` events as the node has sent them, the oldest first.
 Result<json> ReadEvents(ApiClient& client, AllEventsQuery request, std::int64_t most) {
-  constexpr std::int64_t kPage = 1000;
   json all = json::array();
   for (;;) {
-    request.limit = std::min(kPage, most - std::ssize(all));
+    request.limit = std::min(kEventsPerPage, most - std::ssize(all));
     std::string answer;
     const auto page = TRY(client.Call(endpoints::kListEvents, {}, request, {.text = &answer}));
     for (json& event : json::parse(answer)) all.push_back(std::move(event));
-    if (std::ssize(page) < kPage || std::ssize(all) >= most) break;
+    if (std::ssize(page) < kEventsPerPage || std::ssize(all) >= most) break;
     request.before = page.back().id;
   }
   std::reverse(all.begin(), all.end());
@@ -162,32 +163,41 @@ const View kEvents = Table({{"TIME", &EventView::timestamp, Format::kTime},
                             {"BY", &EventView::by, Format::kActor},
                             {"MESSAGE", &EventView::message}});
 
-// An event may be committed after one with a higher id, so each query overlaps the last one.
-Result<Outcome> Follow(ApiClient& client, AllEventsQuery request, json events, std::int64_t since,
-                       Style style) {
-  constexpr std::int64_t kOverlap = 30, kMost = 100'000;
-  const std::int64_t first = events.empty() ? 0 : TRY(ReadAnswer<EventView>(events[0])).id;
-  std::set<std::int64_t> shown;
+/// Returns GET /events as a follower calls it. `path` has its query.
+endpoints::Endpoint<AllEventsQuery, EventPage> EventFeed(std::string_view path) {
+  endpoints::Operation operation = endpoints::kListEvents;
+  operation.path = path;
+  return {operation};
+}
+
+/// Prints the last `most` events, and then each new one, until the output is closed.
+Result<Outcome> Follow(ApiClient& client, AllEventsQuery request, std::int64_t most, Style style) {
+  // The cursor comes first, so an event from between the two requests is in both, and not in none.
+  AllEventsQuery next = request;
+  next.after = kAfterNow;
+  next.after = TRY(client.Call(EventFeed("/events"), {}, next)).cursor;
+  next.limit = kEventsPerPage;
+  json events = TRY(ReadEvents(client, std::move(request), most));
+  std::set<json> listed(events.begin(), events.end());
   const std::size_t time_width = style.columns > 0 ? 24 : 19;
   GrowingTable table(kEvents.columns, {time_width, 12, 9, 16, 32});
   for (;;) {
-    std::set<std::int64_t> ids;
-    json fresh = json::array();
-    for (const json& event : events) {
-      const auto view = TRY(ReadAnswer<EventView>(event));
-      since = std::max(since, static_cast<std::int64_t>(view.timestamp) - kOverlap);
-      ids.insert(view.id);
-      if (view.id >= first && !shown.contains(view.id)) fresh.push_back(event);
-    }
-    shown = std::move(ids);
-    std::string text = style == Style::kJson ? "" : table.Render(style, fresh);
-    for (const json& event : style == Style::kJson ? fresh : json()) text += JsonText(event) + "\n";
+    std::string text = style == Style::kJson ? "" : table.Render(style, events);
+    for (const json& event : style == Style::kJson ? events : json())
+      text += JsonText(event) + "\n";
     if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) return Outcome{};
-    std::this_thread::sleep_for(1s);
-    request.since = since;
-    auto next = ReadEvents(client, request, kMost);
-    if (!next && next.error().code != Code::kUnavailable) return tl::unexpected(next.error());
-    if (next) events = *std::move(next);
+    events.clear();
+    std::string answer;
+    const auto page = client.Call(EventFeed("/events?wait=30"), {}, next, {.text = &answer});
+    if (!page && page.error().code != Code::kUnavailable) return tl::unexpected(page.error());
+    // A node that stops, or has too many waiting requests, answers at once.
+    if (!page || page->events.empty()) std::this_thread::sleep_for(250ms);
+    if (!page) continue;
+    next.after = page->cursor;
+    json body = json::parse(answer);
+    for (json& event : body.at(KeyOf(&EventPage::events))) {
+      if (listed.erase(event) == 0) events.push_back(std::move(event));
+    }
   }
 }
 
@@ -196,13 +206,22 @@ Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style styl
   if (Has(given, "name")) request.name = Text(given, "name");
   request.children = Has(given, "children");
   if (Has(given, "type")) request.event_type = Text(given, "type");
-  const std::int64_t since = Has(given, "since") ? TRY(ReadSince(Text(given, "since"))) : 0;
+  if (Has(given, "by")) request.by = Text(given, "by");
+  if (Has(given, "until")) request.until = TRY(ReadTime("--until", Text(given, "until")));
+  const std::int64_t since =
+      Has(given, "since") ? TRY(ReadTime("--since", Text(given, "since"))) : 0;
   if (since > 0) request.since = since;
   const std::int64_t most = Has(given, "limit") ? TRY(WholeNumber("--limit", Text(given, "limit")))
                             : since > 0         ? 100'000
                                                 : 50;
+  const bool follows = Has(given, "follow");
+  if (follows && request.until)
+    return Fail(Code::kInvalid, "--until cannot be combined with --follow");
+  if (follows) return Follow(client, request, most, style);
   const json events = TRY(ReadEvents(client, request, most));
-  if (Has(given, "follow")) return Follow(client, request, events, since, style);
+  if (std::ssize(events) == most && !Has(given, "limit") &&
+      (request.by || request.since || request.until))
+    Warn(fmt::format("only the newest {} events are shown; for more, add --limit", most));
   return Outcome{Render(kEvents, style, JsonText(events))};
 }
 
@@ -224,6 +243,8 @@ Verb EventsCommand() {
       {{"[name]", "only objects with this name or UUID, including deleted ones"},
        {"--since TIME",
         "1h30m, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
+       {"--until TIME", "only events before this time, written as for --since"},
+       {"--by WHO", "only events caused by this NAMESPACE, NAMESPACE/KEY or email address"},
        {"-f,--follow", "keep printing new events; with --json, one per line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
        {"-l,--limit COUNT", "maximum number of events (default: 50, or all with --since)"},

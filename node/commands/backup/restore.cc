@@ -7,9 +7,9 @@
 
 #include "node/base/file.h"
 #include "node/base/netblock.h"
-#include "node/cluster/backup.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/backup/revoked_access.h"
 #include "node/commands/database/own_database.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
@@ -83,7 +83,7 @@ struct RestoreFlags {
 
 Result<void> RestoreDatabase(const Config& config, const RestoreFlags& flags) {
   TRY(SetAuthorityAside(config));
-  const BackupHead head = TRY(RestoreBackup(config, flags.file, flags.replace));
+  const BackupHead head = TRY(RestoreWithoutRevokedAccess(config, flags.file, flags.replace));
   const auto store = OpenStore(config);
   TRY(PutAuthorityBack(config, *store, head));
   if (IsOwnDatabase(config)) TRY(RepublishDatabase(config, *store));

@@ -18,6 +18,7 @@
 #include "node/commands/backup/checked_copy.h"
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/node_files.h"
+#include "node/commands/backup/revoked_access.h"
 #include "node/commands/backup/schedule.h"
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
@@ -152,7 +153,7 @@ Result<std::size_t> Revive(const Config& config, const Revival& revival) {
   fmt::print("Restoring the files and the database.\n");
   std::fflush(stdout);
   const std::size_t restored = TRY(ReviveFiles(config, revival)).size();
-  TRY(RestoreBackup(config, revival.backup, /*replace=*/true));
+  TRY(RestoreWithoutRevokedAccess(config, revival.backup, /*replace=*/true));
   const auto store = OpenStore(config);
   TRY(store::Migrate(store->database));
   const std::size_t without_disks = TRY(store::ForgetMachines(*store));

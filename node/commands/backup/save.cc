@@ -175,8 +175,10 @@ Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& reques
   }
   if (!prunes) return {};
   const auto is_expired = [&](const BackupContents& backup) {
-    if (!request.keep_days) return IsBackupOfRun(backup.path) && backup.path != newest.path;
-    return may_expire && HasExpired(backup, newest.taken_at, *request.keep_days);
+    if (request.keep_days)
+      return may_expire && HasExpired(backup, newest.taken_at, *request.keep_days);
+    return IsBackupOfRun(backup.path) && !IsBackupOfTimer(backup.path) &&
+           backup.path != newest.path;
   };
   const auto is_intact = [&](const Blob& blob) { return IsIntact(folder, damaged, blob); };
   const Retention kept = PlanRetention(catalog.backups, newest.instances, is_expired, is_intact);

@@ -16,7 +16,7 @@ namespace sf {
 struct SaveRequest {
   std::filesystem::path directory;
   VerifyScope verify = VerifyScope::kKnownDamage;
-  bool prune = false;  ///< All earlier backups expire.
+  bool prune = false;  ///< All earlier manual backups expire.
   /// If it is set, the backup is the timer's, whose backups expire after this many days.
   std::optional<std::int64_t> keep_days = {};
 };

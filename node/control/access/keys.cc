@@ -51,7 +51,11 @@ Result<NamespaceKey> MakeKey(std::string name, const std::string& secret) {
   if (crypto_pwhash_str(hash, secret.data(), secret.size(), kHashPasses, kHashMemory) != 0) {
     return Fail(Code::kUnavailable, "not enough memory to hash the key {}", name);
   }
-  return NamespaceKey{std::move(name), hash, RandomHex(kKeyNonceBytes)};
+  return KeyWithHash(std::move(name), hash);
+}
+
+NamespaceKey KeyWithHash(std::string name, std::string hash) {
+  return {std::move(name), std::move(hash), RandomHex(kKeyNonceBytes)};
 }
 
 Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space) {
@@ -78,9 +82,14 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
   if (secret.size() > kLongestSecret)
     return Fail(Code::kInvalid, "key is longer than {} bytes", kLongestSecret);
 
+  return WithRights(request, space, TRY(MakeKey(name, secret)), wanted);
+}
+
+Result<NamespaceKey> WithRights(const Request& request, const Namespace& space, NamespaceKey key,
+                                const KeyRights& wanted) {
+  const std::string& name = key.name;
   const auto lesser = std::ranges::find(space.lesser_keys, name, &NamespaceKey::name);
   const NamespaceKey before = lesser == space.lesser_keys.end() ? NamespaceKey() : *lesser;
-  NamespaceKey key = TRY(MakeKey(name, secret));
   key.read_only = wanted.read_only.value_or(before.read_only);
   const std::optional<std::int64_t> end = TRY(EndOfKey(wanted));
   key.expires_at = end.value_or(before.expires_at);
@@ -108,21 +117,34 @@ Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
 Result<NamespaceKey> AddKey(Context& context, const Request& request, const Namespace& space,
                             const KeyCreate& wanted) {
   NamespaceKey key = TRY(AdmitKey(request, space, wanted));
-  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+  TRY(StoreKey(context, request.caller, space, key, wanted.replace));
+  return key;
+}
+
+Result<void> StoreKey(Context& context, const Caller& caller, const Namespace& space,
+                      const NamespaceKey& key, bool may_replace) {
+  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     const Namespace locked = TRY(within.store.namespaces.Lock(space.name));
     const bool exists = std::ranges::count(locked.key_names, key.name) > 0;
-    if (exists && !wanted.replace) {
+    if (exists && !may_replace && IsPerson(key.name)) {
+      return Because(
+          Reason::kNameInUse,
+          InField("email", Fail(Code::kConflict,
+                                "{} is already invited to {}; to end her sessions or "
+                                "change her rights, replace the invitation (sf: --replace)",
+                                key.name, space.name)));
+    }
+    if (exists && !may_replace) {
       return Because(Reason::kNameInUse,
                      InField("key_name", Fail(Code::kConflict,
                                               "key {} of {} already exists; choose another name, "
                                               "or replace it (sf: --replace)",
                                               key.name, space.name)));
     }
-    TRY(within.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
+    TRY(within.store.namespaces.PutKey(space.name, key, caller.AsGrantor()));
     if (exists) WakeAll(within);
     return {};
-  }));
-  return key;
+  });
 }
 
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,

@@ -11,6 +11,8 @@ namespace sf::control {
 
 /// Hashes `secret` for storage, and makes a new nonce.
 Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);
+/// Only makes a new nonce.
+NamespaceKey KeyWithHash(std::string name, std::string hash);
 
 /// A key that may do less, or ends, must not be able to make itself another one.
 Result<void> CheckHasFullKey(const Caller& caller);
@@ -21,6 +23,14 @@ Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space);
 /// rights, unless the request names others.
 Result<NamespaceKey> AdmitKey(const Request& request, const Namespace& space,
                               const NamedKeyRequest& wanted);
+
+/// Returns `key` with the `wanted` rights, if the caller may give them.
+Result<NamespaceKey> WithRights(const Request& request, const Namespace& space, NamespaceKey key,
+                                const KeyRights& wanted);
+
+/// kConflict if its name is in use, unless it may replace that key.
+Result<void> StoreKey(Context& context, const Caller& caller, const Namespace& space,
+                      const NamespaceKey& key, bool may_replace);
 
 /// Adds a key. If its name is in use, it replaces that key if `wanted` allows it, or returns
 /// kConflict.

@@ -8,6 +8,7 @@
 #include "node/base/port_ranges.h"
 #include "node/base/uuid.h"
 #include "node/control/access/keys.h"
+#include "node/control/access/people.h"
 #include "node/control/networks/network_edits.h"
 #include "node/types/codec.h"
 
@@ -135,7 +136,7 @@ Result<Namespace> NamespaceToInviteTo(Context& context, const Request& request,
   // A second person of this name would get the machines of the first.
   if (wanted.limits || wanted.parent.value_or(space->parent.value) != space->parent.value)
     return NameInUse(space->name);
-  if (wanted.key_name || space->name == request.caller.name_space) return space;
+  if (wanted.key_name || wanted.email || space->name == request.caller.name_space) return space;
   space = context.store.namespaces.Lock(space->name);
   if (!space || space->key_names.empty()) return space;
   auto refusal = NameInUse(space->name);
@@ -179,21 +180,38 @@ Result<Namespace> CreateNamespace(Context& context, const Request& request,
 Result<InvitationView> Invite(Context& context, const Request& request, const std::string& name,
                               const InvitationRequest& wanted) {
   constexpr std::size_t kSecretBytes = 16;
-  if (!wanted.key_name) TRY(request.CheckLacks({"replace"}, "requires key_name"));
+  if (wanted.email) {
+    TRY(request.CheckLacks({"key_name"}, "cannot be combined with email"));
+  } else if (!wanted.key_name) {
+    TRY(request.CheckLacks({"replace"}, "requires key_name"));
+  }
   return Together<InvitationView>(
       context, store::Finish::kCommit, [&](Context& within) -> Result<InvitationView> {
         const Namespace space = TRY(NamespaceToInviteTo(within, request, name, wanted));
-        const std::string secret = RandomHex(kSecretBytes);
-        const NamedKeyRequest named{{static_cast<const KeyRights&>(wanted), secret},
-                                    wanted.key_name.value_or(UnusedKeyName(space))};
-        const NamespaceKey key = TRY(AddKey(within, request, space, {named, wanted.replace}));
-        return InvitationView{
-            .name_space = space.name.value,
-            .key_name = key.name,
-            .key = secret,
-            .read_only = key.read_only,
-            .expires_at = key.expires_at == 0 ? std::nullopt : std::optional(key.expires_at),
-            .reach = ReachView(space.reach)};
+        InvitationView view{.name_space = space.name.value, .reach = ReachView(space.reach)};
+        NamespaceKey key;
+        if (wanted.email) {
+          key = TRY(AdmitPerson(within, request, space, *wanted.email, wanted));
+          // After a typo, a stranger would be invited, and the sessions of a lost laptop would go
+          // on.
+          if (wanted.replace && std::ranges::count(space.key_names, key.name) == 0) {
+            return InField("email", Fail(Code::kNotFound,
+                                         "{} not found in namespace {}; to invite her, leave out "
+                                         "replace (sf: --replace)",
+                                         key.name, space.name));
+          }
+          view.email = key.name;
+        } else {
+          view.key = RandomHex(kSecretBytes);
+          key = TRY(AdmitKey(request, space,
+                             {{static_cast<const KeyRights&>(wanted), *view.key},
+                              wanted.key_name.value_or(UnusedKeyName(space))}));
+        }
+        TRY(StoreKey(within, request.caller, space, key, wanted.replace));
+        view.key_name = key.name;
+        view.read_only = key.read_only;
+        if (key.expires_at != 0) view.expires_at = key.expires_at;
+        return view;
       });
 }
 

@@ -6,6 +6,7 @@
 #include "node/control/images/image_names.h"
 #include "node/control/metadata.h"
 #include "node/control/references.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 #include "node/types/image_name.h"
 
@@ -72,7 +73,7 @@ Result<ImageView> AddImage(Context& context, const Request& request, const Names
                                   .type = "label",
                                   .source_url = fmt::format("sf://label/{}/{}", owner, name),
                                   .blob = {},
-                                  .message = "label set"};
+                                  .action = Action::kLabelSet};
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     TRY(PublishFile(within, request, wanted, file));
     const StoredBlob stored = TRY(find(within));

@@ -6,6 +6,7 @@
 #include "images/image_ref.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/images/image_names.h"
+#include "node/types/action.h"
 
 namespace sf::control {
 
@@ -81,7 +82,7 @@ Result<Artifact> SetLabel(Context& context, const Request& request, const Label&
                                                            .type = "label",
                                                            .source_url = label.url,
                                                            .blob = stored.blob.uuid,
-                                                           .message = "label set"},
+                                                           .action = Action::kLabelSet},
                                                           &request.warnings));
   // The snapshot of a tenant's instance is probably meant for that instance.
   for (const NamespaceId& owner : std::set{label.name_space, stored.holder}) {

@@ -10,6 +10,7 @@
 #include "node/base/uuid.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/images/image_names.h"
+#include "node/types/action.h"
 
 namespace sf::control {
 
@@ -33,7 +34,8 @@ Result<store::Publication> PlanPublication(const Context& context, const Caller&
       std::holds_alternative<images::ShortName>(*source)) {
     return Fail(Code::kInvalid, "source_url must be a URL or sf://...");
   }
-  wanted.message = fmt::format("uploaded as {}", name);
+  wanted.action = Action::kArtifactUploaded;
+  wanted.extra = {{"name", name}};
   return wanted;
 }
 

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "node/base/text.h"
+#include "node/control/access/added_ssh_keys.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/password.h"
 #include "node/store/access/leftovers.h"
@@ -109,11 +110,13 @@ Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
 }
 
 Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
-                                      const std::string& command_line, std::string_view purpose) {
+                                      const std::string& command_line,
+                                      const nlohmann::json& notes) {
   TRY(CheckAgentIsReady(instance));
   TRY(CheckGuestArgument(command_line, "command_line", kMaxCommandLine));
+  TRY(NoteSshKeysInCommand(context, instance, command_line));
   nlohmann::json command = ExecuteCommand(command_line);
-  if (!purpose.empty()) command["purpose"] = purpose;
+  command.update(notes);
   return AskAgent(context, instance, {std::move(command)});
 }
 
@@ -142,6 +145,7 @@ Result<AgentOperation> RunInGuest(Context& context, const Instance& instance,
   TRY(CheckGuestArgument(wanted.command_line, "command_line", kMaxCommandLine));
   const std::string input = TRY(ReadInlineBytes(wanted.input, "stdin"));
   TRY(CheckAgentIsReady(instance));
+  TRY(NoteSshKeysInCommand(context, instance, wanted.command_line));
   return AskAgent(context, instance,
                   {RunLimitedCommand(wanted.command_line, input.size(), wanted.timeout_s)}, input);
 }

@@ -21,10 +21,11 @@ Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
 Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
                                     const std::string& path);
 
-/// `purpose` names a command that the node has written, for people who see the operation.
+/// For a command that the node has written, `notes` has further fields: its `purpose`, for people
+/// who see the operation, and what its end needs.
 Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
                                       const std::string& command_line,
-                                      std::string_view purpose = {});
+                                      const nlohmann::json& notes = nlohmann::json::object());
 
 Result<AgentOperation> WriteGuestFile(Context& context, const Instance& instance,
                                       const WriteFileRequest& wanted);

@@ -15,6 +15,7 @@
 #include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
+#include "node/control/access/added_ssh_keys.h"
 #include "node/control/instances/agent_operations.h"
 #include "node/store/instances/ssh_keys.h"
 #include "node/types/error.h"
@@ -207,7 +208,11 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
   const KeySet keys(*lines, given);
   TRY(keys.CheckNoneIsCutOff(given));
   KeyRemovalView removal{.was_in_settings = keys.IsIn(given), .removed_keys = keys.NamesIn(given)};
+  const auto digests = DigestsOfSshKeys(fmt::to_string(fmt::join(*lines, "\n")));
   if (removal.was_in_settings) {
+    // The guest still has them, until its agent has succeeded.
+    for (const std::string& digest : digests)
+      TRY(store::RecordSshKeyOnDisk(context.store.database, LineageOf(instance), digest));
     TRY(store::RecordRemainingSshKeys(context.store.database, context.store.events, instance,
                                       keys.RemoveFrom(given)));
   }
@@ -215,8 +220,9 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
   TRY(WarnOfEarlierDisks(context, request, instance));
   TRY(WarnOfOtherObjects(context, request, instance, keys));
   if (CheckAgentIsReady(instance)) {
+    const nlohmann::json notes = {{"purpose", "remove-key"}, {"removed_ssh_keys", digests}};
     removal.operation_uuid =
-        TRY(ExecuteInGuest(context, instance, keys.GuestCommand(), "remove-key")).uuid.value;
+        TRY(ExecuteInGuest(context, instance, keys.GuestCommand(), notes)).uuid.value;
   }
   return removal;
 }

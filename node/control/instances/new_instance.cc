@@ -11,6 +11,7 @@
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
 #include "node/store/instances/stop_times.h"
+#include "node/types/action.h"
 
 namespace sf::control {
 namespace {
@@ -94,19 +95,18 @@ Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& r
 }
 
 Result<void> AddOriginEvent(Context& context, const NewInstance& request, const InstanceId& id) {
-  std::string message;
+  std::optional<NewEvent> event;
   if (const auto* origin = std::get_if<FromEarlierDisks>(&request.origin))
-    message = "rebuild undone: the instance gets the disks of " + origin->owner.uuid.value;
+    event = NewEvent{Action::kUndoRequested, id, {{"instance", origin->owner.uuid.value}}};
   if (const auto* origin = std::get_if<FromSnapshot>(&request.origin)) {
-    const NamedSnapshot& snapshot = origin->snapshot;
-    message = std::holds_alternative<SameGuest>(request.identity)
-                  ? "instance restored from snapshot " + snapshot.name
-                  : fmt::format("instance cloned from snapshot {} of {}", snapshot.name,
-                                snapshot.instance.spec.name);
+    const bool is_restore = std::holds_alternative<SameGuest>(request.identity);
+    event = NewEvent{
+        is_restore ? Action::kInstanceRestored : Action::kInstanceCloned,
+        id,
+        {{"snapshot", origin->snapshot.name}, {"instance", origin->snapshot.instance.spec.name}}};
   }
-  if (message.empty()) return {};
-  auto added =
-      context.store.events.Add({.object_type = "instance", .object = id.value, .message = message});
+  if (!event) return {};
+  auto added = context.store.events.Add(*event);
   // Once the instance is committed, the request must not fail any more.
   return context.store.database.is_nested() ? added : Result<void>();
 }

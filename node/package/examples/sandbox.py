@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs an untrusted script in a VM from a warm pool, and prints the result as JSON. See docs/sandboxes.md.
+"""Runs an untrusted script in a VM from a warm pool, and prints the result as JSON. See docs/ci.md.
 
 It needs SHAKENFIST_API_URL, SHAKENFIST_NAMESPACE and SHAKENFIST_KEY, and for a private CA SHAKENFIST_CACERT."""
 

@@ -24,6 +24,17 @@ bool FitsInRow(std::string_view output) {
   return output.size() <= kMaxBytes && !FindBadUtf8(output);
 }
 
+/// After a successful `remove-key`, the keys leave the lists of the people who have added them.
+Result<void> ForgetRemovedSshKeys(store::Store& store, const AgentOperation& operation,
+                                  const json& results) {
+  const json digests = operation.commands.at(0).value("removed_ssh_keys", json::array());
+  if (digests.empty() || results.value("/0/return-code"_json_pointer, json()) != 0) return {};
+  const InstanceId lineage = LineageOf(TRY(store.instances.Find(operation.instance)));
+  for (const json& digest : digests)
+    TRY(store.people.DeleteSshKeyOfGuest({digest.get<std::string>(), lineage}));
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AgentRun>> AgentOperationJob::Begin(const AgentOperation& operation,
@@ -152,6 +163,7 @@ Result<void> AgentOperationJob::KeepWithBlobs(const AgentRun& run, double second
     blobs.push_back(TRY(Record(TRY(blobs_.Keep(part)))));
     result["content_blob"] = blobs.back().value;
   }
+  TRY(ForgetRemovedSshKeys(store_, run.operation(), results));
   return store_.agent_operations.Complete(run.operation(), results, blobs, seconds);
 }
 

@@ -8,6 +8,7 @@
 #include "compute/instance_files.h"
 #include "images/image_index.h"
 #include "node/base/log.h"
+#include "node/types/action.h"
 #include "node/types/side_channels.h"
 
 namespace sf::reconcile {
@@ -296,11 +297,8 @@ void Agents::Record(Session& session) {
 // A guest that fakes many panics gets one event until its next reset.
 void Agents::ReportPanic(Session& session) {
   if (session.has_reported_panic || session.recorded_login.boot != BootState::kPanicked) return;
-  session.has_reported_panic = SubmitShort([this, id = session.id] {
-    (void)store_.events.Add({.object_type = "instance",
-                             .object = id.value,
-                             .message = "the guest's console shows a kernel panic"});
-  });
+  session.has_reported_panic = SubmitShort(
+      [this, id = session.id] { (void)store_.events.Add({Action::kGuestPanicked, id}); });
 }
 
 // ---- operations ---------------------------------------------------------------------------------

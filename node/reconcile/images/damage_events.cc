@@ -7,6 +7,7 @@
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/types/action.h"
 
 namespace sf::reconcile {
 namespace {
@@ -31,28 +32,25 @@ std::set<std::string> InstancesBasedOn(const std::filesystem::path& storage,
 Result<void> AddDamageEvents(store::Store& store, const std::filesystem::path& storage,
                              const std::set<std::filesystem::path>& before,
                              const std::set<std::filesystem::path>& now) {
-  const auto tell = [&](const std::filesystem::path& file, const char* state,
-                        const char* advice) -> Result<void> {
-    Event event{.object_type = "node",
-                .object = store.self.value,
-                .message = fmt::format("the file {} {}", file.string(), state),
-                .extra = {{"sha256", file.stem().string()}}};
-    log::Warn("a stored file {} path={}", state, file.string());
-    TRY(store.events.Add(event));
-    event.object_type = "instance";
-    event.message = fmt::format("the backing file of its disk {}; {}", state, advice);
+  const auto tell = [&](const std::filesystem::path& file, bool is_damaged) -> Result<void> {
+    const std::string sha256 = file.stem().string();
+    log::Warn("a stored file {} path={}", is_damaged ? "is damaged" : "was repaired",
+              file.string());
+    TRY(store.events.Add({is_damaged ? Action::kFileDamaged : Action::kFileRepaired,
+                          store.self,
+                          {{"sha256", sha256}, {"path", file.string()}}}));
     for (const std::string& instance : InstancesBasedOn(storage, file)) {
-      event.object = instance;
-      TRY(store.events.Add(event));
+      TRY(store.events.Add({is_damaged ? Action::kDisksDamaged : Action::kDisksRepaired,
+                            InstanceId(instance),
+                            {{"sha256", sha256}}}));
     }
     return {};
   };
   for (const auto& file : now) {
-    if (!before.contains(file)) TRY(tell(file, "is damaged", "the guest may have read wrong data"));
+    if (!before.contains(file)) TRY(tell(file, /*is_damaged=*/true));
   }
   for (const auto& file : before) {
-    if (!now.contains(file) && Exists(file))
-      TRY(tell(file, "was repaired", "a running guest gets it after a stop and a start"));
+    if (!now.contains(file) && Exists(file)) TRY(tell(file, /*is_damaged=*/false));
   }
   return {};
 }

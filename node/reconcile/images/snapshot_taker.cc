@@ -19,6 +19,7 @@
 #include "node/base/pause.h"
 #include "node/reconcile/images/difference_plan.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/types/action.h"
 
 namespace sf::reconcile {
 namespace {
@@ -150,10 +151,7 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
   }));
   TRY(steps.Run("claim", [&] { return store_.snapshots.Claim(id); }));
   if (!flushed && flushed.error().code != Code::kNotReady) {
-    (void)store_.events.Add(
-        {.object_type = "instance",
-         .object = id.value,
-         .message = "the snapshot may lack the last writes: " + flushed.error().message});
+    (void)store_.events.Add({Action::kSnapshotUnflushed, id, {{"error", flushed.error().message}}});
   }
   // The record returns only after a success, so any failure from here on leads to a full copy.
   const compute::InstanceFiles files(settings_.instances_folder, id);
@@ -391,12 +389,10 @@ Result<void> SnapshotTaker::KeepNamed(const Instance& instance, std::vector<Copy
     parts.push_back(blob.uuid);
   }
   const ArtifactId& artifact = copies.front().snapshot.artifact;
-  const Event event{
-      .object_type = "instance",
-      .object = instance.uuid.value,
-      .message = "snapshot taken of all disks",
-      .extra = {{"artifact_uuid", artifact.value}, {"stages_ms", steps.milliseconds()}},
-      .duration_s = steps.seconds()};
+  const NewEvent event{Action::kSnapshotTaken,
+                       instance.uuid,
+                       {{"artifact_uuid", artifact.value}, {"stages_ms", steps.milliseconds()}},
+                       steps.seconds()};
   return Insist<void>(
       stop, [&] { return store_.named_snapshots.Publish(instance, artifact, parts, event); });
 }
@@ -408,31 +404,27 @@ Result<void> SnapshotTaker::Keep(const Instance& instance, const Copy& copy, con
   TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
   std::vector<std::string> displaced;
   TRY(Insist<Artifact>(stop, [&] {
-    return store_.artifacts.Publish(
-        {.name_space = instance.spec.name_space,
-         .type = "snapshot",
-         .source_url = SnapshotUrl(instance.uuid, snapshot.device),
-         .blob = blob.uuid,
-         .message = "snapshot taken of instance " + instance.uuid.value},
-        &displaced);
+    return store_.artifacts.Publish({.name_space = instance.spec.name_space,
+                                     .type = "snapshot",
+                                     .source_url = SnapshotUrl(instance.uuid, snapshot.device),
+                                     .blob = blob.uuid,
+                                     .action = Action::kSnapshotStored,
+                                     .extra = {{"instance", instance.uuid.value}}},
+                                    &displaced);
   }));
   for (const std::string& message : displaced) {
     // The artifact has the same event.
-    (void)store_.events.Add({.object_type = "instance",
-                             .object = instance.uuid.value,
-                             .type = "prune",
-                             .message = "oldest snapshot: " + message});
+    (void)store_.events.Add({Action::kSnapshotDisplaced, instance.uuid, {{"reason", message}}});
   }
   return Insist<void>(stop, [&] {
-    return store_.snapshots.Done(blob.uuid, {.object_type = "instance",
-                                             .object = instance.uuid.value,
-                                             .message = "snapshot taken of " + snapshot.device,
-                                             .extra = {{"device", snapshot.device},
-                                                       {"blob_uuid", blob.uuid.value},
-                                                       {"artifact_uuid", snapshot.artifact.value},
-                                                       {"bytes", blob.size},
-                                                       {"stages_ms", steps.milliseconds()}},
-                                             .duration_s = steps.seconds()});
+    return store_.snapshots.Done(blob.uuid, {Action::kSnapshotDiskTaken,
+                                             instance.uuid,
+                                             {{"device", snapshot.device},
+                                              {"blob_uuid", blob.uuid.value},
+                                              {"artifact_uuid", snapshot.artifact.value},
+                                              {"bytes", blob.size},
+                                              {"stages_ms", steps.milliseconds()}},
+                                             steps.seconds()});
   });
 }
 

@@ -27,6 +27,7 @@
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/instances/checkpoint_record.h"
 #include "node/reconcile/instances/nvram.h"
+#include "node/types/action.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
 #include "node/types/side_channels.h"
@@ -126,12 +127,9 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   for (const auto& image : images->of_disk)
     digests.push_back(image && !instance.spec.restored ? image->sha256 : "");
   auto done = steps.Run("record", [&] {
-    return store_.instances.Built(instance, digests,
-                                  {.object_type = "instance",
-                                   .object = id.value,
-                                   .message = "instance created",
-                                   .extra = {{"stages_ms", steps.milliseconds()}},
-                                   .duration_s = steps.seconds()});
+    return store_.instances.Built(
+        instance, digests,
+        {Action::kInstanceCreated, id, {{"stages_ms", steps.milliseconds()}}, steps.seconds()});
   });
   // Deleted while it was built: the next plan removes what was made.
   if (!done && done.error().code == Code::kConflict) return {};
@@ -194,10 +192,7 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   for (const Nic& nic : nics) {
     const std::string warning = WarningAboutLanDhcp(instance, nic.interface, nic.network);
     if (warning.empty()) continue;
-    TRY(store_.events.Add({.object_type = "instance",
-                           .object = instance.uuid.value,
-                           .message = "warning: " + warning,
-                           .extra = ToApi(WarningExtra{warning})}));
+    TRY(store_.events.Add({Action::kInstanceWarning, instance.uuid, ToApi(WarningExtra{warning})}));
   }
   if (!instance.power_wanted) {
     const compute::DomainSpec domain = TRY(ToDomainSpec(instance, nics));
@@ -206,10 +201,10 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   TRY(Start(instance, nics, steps));
   // libvirt makes the file at the first start.
   if (!instance.spec.secure_boot || !compute::HasOnlyOldCertificates(files.nvram())) return {};
-  return store_.events.Add({.object_type = "instance",
-                            .object = instance.uuid.value,
-                            .message = fmt::format("{}; {}", compute::kOldCertificatesProblem,
-                                                   compute::kOldCertificatesAdvice)});
+  return store_.events.Add({Action::kInstanceCertificatesOutdated,
+                            instance.uuid,
+                            {{"problem", compute::kOldCertificatesProblem},
+                             {"advice", compute::kOldCertificatesAdvice}}});
 }
 
 Result<std::vector<InstanceBuilder::Nic>> InstanceBuilder::JoinMeshes(
@@ -328,9 +323,7 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
     drive.user_data = std::move(mended.text);
     if (!mended.warning.empty()) mended.changes.push_back("WARNING: " + mended.warning);
     for (const std::string& note : mended.changes) {
-      TRY(store_.events.Add({.object_type = "instance",
-                             .object = instance.uuid.value,
-                             .message = "user data: " + note}));
+      TRY(store_.events.Add({Action::kInstanceUserDataChecked, instance.uuid, {{"note", note}}}));
     }
   }
   drive.has_agent = instance.spec.has_agent;

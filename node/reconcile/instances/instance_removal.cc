@@ -7,6 +7,7 @@
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
 #include "node/reconcile/instances/instance_builder.h"
+#include "node/types/action.h"
 
 namespace sf::reconcile {
 
@@ -24,9 +25,7 @@ Result<DiskFate> InstanceBuilder::AwaitSnapshots(const InstanceId& id, Ending en
   TRY(plugs_.leave(id));
   (void)flush_(id);  // The snapshot may not have begun. It gets this result, and records it.
   TRY(hypervisor_.Pause(id));
-  TRY(store_.events.Add({.object_type = "instance",
-                         .object = id.value,
-                         .message = "instance paused; it ends when its snapshot is done"}));
+  TRY(store_.events.Add({Action::kInstanceDeletionDelayed, id}));
   return fate;
 }
 
@@ -58,9 +57,7 @@ void InstanceBuilder::FlushForUndo(const InstanceId& id, const InstanceId& succe
   const auto flushed = flush_(id);
   if (flushed || flushed.error().code == Code::kNotReady) return;
   (void)store_.events.Add(
-      {.object_type = "instance",
-       .object = successor.value,
-       .message = "the disks for an undo may lack the last writes: " + flushed.error().message});
+      {Action::kUndoUnflushed, successor, {{"error", flushed.error().message}}});
 }
 
 // The successor may yet fail, so all that belongs to the disks is kept.

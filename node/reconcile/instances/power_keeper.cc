@@ -9,8 +9,25 @@
 #include "node/base/request_scope.h"
 #include "node/base/test_point.h"
 #include "node/reconcile/instances/checkpoint_record.h"
+#include "node/types/action.h"
 
 namespace sf::reconcile {
+namespace {
+
+Action ActionOf(PowerRequest request) {
+  switch (request) {
+    case PowerRequest::kPowerOn: return Action::kPowerOn;
+    case PowerRequest::kPowerOff: return Action::kPowerOff;
+    case PowerRequest::kShutDown: return Action::kPowerShutdown;
+    case PowerRequest::kReboot: return Action::kPowerReboot;
+    case PowerRequest::kReset: return Action::kPowerReset;
+    case PowerRequest::kPause: return Action::kPowerPause;
+    case PowerRequest::kUnpause: break;
+  }
+  return Action::kPowerUnpause;
+}
+
+}  // namespace
 
 ActualDomain ToActualDomain(const compute::DomainState& state) {
   ActualDomain domain{.off_on_purpose = state.by_guest_or_owner, .is_stalled = state.is_stalled};
@@ -120,7 +137,7 @@ Result<void> PowerKeeper::RecordRequest(const Instance& instance, PowerRequest r
     TRY(EndBoot(id, is_stopping ? BootState::kStopping : BootState::kUnknown));
   }
   TRY(instances.RecordPower(id, domain.power, /*switched_off=*/false));
-  TRY(AddEvent(id, std::string(ToString(request))));
+  TRY(AddEvent({ActionOf(request), id}));
   // The node no longer tries to start it, so the reason why it could not is out of date.
   if (request == kPowerOff && !instance.error_message.empty())
     return instances.ReplaceMessage(instance, "");
@@ -212,11 +229,11 @@ Result<void> PowerKeeper::CarryOut(PowerAction action, Instance& row, const Powe
     case PowerAction::kPowerOff:
       TRY(Send(id, PowerRequest::kPowerOff));
       TRY(RecordPower(row));
-      return AddEvent(id, "instance switched off, as had been asked for");
+      return AddEvent({Action::kPowerOffCompleted, id});
     case PowerAction::kResume: return Resume(row);
     case PowerAction::kRecord: return RecordPower(row);
     case PowerAction::kBeginTimedStop:
-      TRY(AddEvent(id, "instance asked to shut down, because its stop time has come"));
+      TRY(AddEvent({Action::kStopTimeReached, id}));
       pending_.Begin(id, PowerRequest::kShutDown, row.stop_at);
       break;
     case PowerAction::kPressButton: return PressButton(id, facts);
@@ -226,7 +243,7 @@ Result<void> PowerKeeper::CarryOut(PowerAction action, Instance& row, const Powe
       pending_.Forget(id);
       options_.rows.Refresh();  // The next plan has kPowerOff or kRecord.
       if (!facts.domain || !facts.domain->running()) break;
-      return AddEvent(id, "instance will be powered off, because it has not shut down in time");
+      return AddEvent({Action::kStopTimeEnforced, id});
     case PowerAction::kGiveUp: return GiveUp(id, facts.pending.value_or(PendingRequest()).request);
     case PowerAction::kForget: pending_.Forget(id); break;
   }
@@ -238,8 +255,7 @@ Result<void> PowerKeeper::Restart(Instance& row, const PowerFacts& facts) {
   Steps steps("restart", options_.metrics);
   if (facts.domain && facts.domain->power == PowerState::kCrashed && kills_.Explain()) {
     log::Warn("instance killed for lack of memory instance={}", id);
-    (void)AddEvent(id, fmt::format("instance killed by the kernel of node {}, for lack of memory",
-                                   options_.settings.self));
+    (void)AddEvent({Action::kGuestKilled, id, {{"node", options_.settings.self.value}}});
   }
   // If a mesh cannot be joined now, the next pass tries again, and the instance does not fail.
   const auto nics = TRY(steps.Run("mesh", [&] { return options_.builder.JoinMeshes(row); }));
@@ -249,11 +265,8 @@ Result<void> PowerKeeper::Restart(Instance& row, const PowerFacts& facts) {
   log::Info("instance started again instance={}", id);
   if (facts.row_is_stale && options_.rows.away()) return {};
   TRY(options_.store.instances.RecordPower(id, PowerState::kOn, /*switched_off=*/false));
-  return options_.store.events.Add({.object_type = "instance",
-                                    .object = id.value,
-                                    .message = "instance started again after its domain had ended",
-                                    .extra = {{"stages_ms", steps.milliseconds()}},
-                                    .duration_s = steps.seconds()});
+  return AddEvent(
+      {Action::kPowerRestarted, id, {{"stages_ms", steps.milliseconds()}}, steps.seconds()});
 }
 
 // The instance fails only if its disks are gone or damaged. After a fault of the host, it waits.
@@ -292,7 +305,7 @@ Result<void> PowerKeeper::Resume(const Instance& row) {
   if (TRY(compute::ReadDiskSpace(FilesOf(id).folder())).free_bytes < kMinFreeBytes) return {};
   TRY(Send(id, PowerRequest::kUnpause));
   TRY(RecordPower(row));
-  return AddEvent(id, "instance resumed, because its node has room again");
+  return AddEvent({Action::kPowerResumed, id});
 }
 
 Result<void> PowerKeeper::PressButton(const InstanceId& id, const PowerFacts& facts) {
@@ -310,8 +323,8 @@ Result<void> PowerKeeper::GiveUp(const InstanceId& id, PowerRequest request) {
   const bool is_reboot = request == PowerRequest::kReboot;
   // libvirt drops a reboot only for a shutdown, which this guest ignores as well.
   if (is_reboot) TRY(Send(id, PowerRequest::kShutDown));
-  return AddEvent(id, fmt::format("the guest has ignored the request to {}; the node gave up",
-                                  is_reboot ? "reboot" : "shut down"));
+  return AddEvent(
+      {Action::kPowerRequestIgnored, id, {{"request", is_reboot ? "reboot" : "shut down"}}});
 }
 
 void PowerKeeper::BackOff(const InstanceId& id) {
@@ -356,9 +369,8 @@ void PowerKeeper::MarkConsoleStart(const InstanceId& id) const {
   (void)compute::MarkConsoleStart(FilesOf(id).console_log());
 }
 
-Result<void> PowerKeeper::AddEvent(const InstanceId& id, std::string message) {
-  return options_.store.events.Add(
-      {.object_type = "instance", .object = id.value, .message = std::move(message)});
+Result<void> PowerKeeper::AddEvent(const NewEvent& event) {
+  return options_.store.events.Add(event);
 }
 
 }  // namespace sf::reconcile

@@ -99,7 +99,7 @@ class PowerKeeper {
   void NoteIfJustStopped(const Instance& row, const ActualDomain& domain) const;
   Result<void> EndBoot(const InstanceId& id, BootState next);
   void MarkConsoleStart(const InstanceId& id) const;
-  Result<void> AddEvent(const InstanceId& id, std::string message);
+  Result<void> AddEvent(const NewEvent& event);
   compute::InstanceFiles FilesOf(const InstanceId& id) const {
     return {options_.settings.instances_folder, id};
   }

@@ -10,6 +10,7 @@
 #include "net/lan_bridges.h"
 #include "net/netlink.h"
 #include "node/base/log.h"
+#include "node/types/action.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
 
@@ -46,7 +47,7 @@ Result<void> LanWatch::Pass() {
     lans[id] = {lan, network->netblock};
     if (rows->cluster.role_holder != self_) continue;
     uses[{lan.bridge, lan.service_address(), MacText(net::LanServiceMac(network->vni))}] = {
-        .object_type = "network", .object = id.value};
+        Action::kNetworkWarning, id};
   }
   std::map<std::string, Netblock> bridges_of_guests;
   if (!lans.empty()) {
@@ -57,8 +58,7 @@ Result<void> LanWatch::Pass() {
         if (found == lans.end() || !address) continue;
         const auto& [lan, netblock] = found->second;
         bridges_of_guests[lan.bridge] = netblock;
-        uses[{lan.bridge, *address, interface.mac}] = {.object_type = "instance",
-                                                       .object = instance->uuid.value};
+        uses[{lan.bridge, *address, interface.mac}] = {Action::kInstanceWarning, instance->uuid};
       }
     }
   }
@@ -108,7 +108,6 @@ Result<void> LanWatch::Probe(const std::string& bridge, const Uses& uses) {
         "another host on the LAN ({}) already uses {}; move that host, or change the "
         "network's range",
         MacText(*other), ToString(use.address));
-    event.message = "warning: " + warning;
     event.extra = ToApi(WarningExtra{warning});
     TRY(events_.Add(event));
   }

@@ -46,8 +46,8 @@ class LanWatch {
     std::string mac;
     auto operator<=>(const Use&) const = default;
   };
-  /// For each use, the event that would report its conflict, without a message.
-  using Uses = std::map<Use, Event>;
+  /// For each use, the event that would report its conflict, without its warning.
+  using Uses = std::map<Use, NewEvent>;
 
   // These run on a worker.
   Result<void> Pass();

@@ -20,6 +20,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/text.h"
+#include "node/types/action.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
 
@@ -345,11 +346,8 @@ net::ServicesStatus NetworkServices::NoteStatus(bool serving) {
     std::vector<std::string> names;
     std::ranges::set_difference(now.refused, before[network].refused, std::back_inserter(names));
     if (names.empty()) continue;
-    (void)events_.Add({.object_type = "network",
-                       .object = network.value,
-                       .type = "status",
-                       .message = fmt::format("names refused: {}", fmt::join(names, ", ")),
-                       .extra = ToApi(RefusalExtra{{names.begin(), names.end()}})});
+    (void)events_.Add(
+        {Action::kReachRefused, network, ToApi(RefusalExtra{{names.begin(), names.end()}})});
   }
   return status;
 }
@@ -361,12 +359,7 @@ void NetworkServices::TellFullNames(const NetworkId& network,
   if (row == rows->networks.end()) return;
   for (const std::string& name : row->second->Reachable()) {
     if (std::ranges::count(sets, net::SetOfName(name)) == 0) continue;
-    (void)events_.Add({.object_type = "network",
-                       .object = network.value,
-                       .type = "status",
-                       .message = fmt::format("{} has more addresses than can be kept, so new ones "
-                                              "are closed; list its netblocks instead",
-                                              name)});
+    (void)events_.Add({Action::kReachOverflowed, network, {{"name", name}}});
   }
 }
 

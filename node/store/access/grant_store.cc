@@ -7,6 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "node/model/person.h"
+
 namespace sf::store {
 namespace {
 
@@ -49,12 +51,11 @@ Result<std::string> FirstIdOf(Session& session, const std::string& nonce) {
 
 // A recursive query would be cut off at the server's limit of iterations, and a long chain of keys
 // could then hide its end.
-Result<Descendants> FindDescendants(Session& session, const std::string& nonce) {
+Result<Descendants> FindDescendants(Session& session, const std::vector<Row>& roots) {
   constexpr std::size_t kBatch = 64;
-  const std::string first = TRY(FirstIdOf(session, nonce));
-  std::vector<Parameter> open = {Parameter(first)};
-  for (const Row& row : TRY(session.Query("SELECT id FROM grants WHERE first_id = ?", first)))
-    open.emplace_back(row.Text(0));
+  std::vector<Parameter> open;
+  open.reserve(roots.size());
+  for (const Row& row : roots) open.emplace_back(row.Text(0));
 
   const std::string marks = fmt::format("{}", fmt::join(std::string(kBatch, '?'), ","));
   const std::string sql = fmt::format(
@@ -74,7 +75,6 @@ Result<Descendants> FindDescendants(Session& session, const std::string& nonce) 
       found.namespaces.emplace(row.Text(1));
     }
   }
-  found.ids.erase(nonce);  // It may have replaced its own secret.
   return found;
 }
 
@@ -140,10 +140,29 @@ Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::s
       }
     }
     if (nonce.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
-    const Descendants found = TRY(FindDescendants(session, nonce));
+    const std::string first = TRY(FirstIdOf(session, nonce));
+    // A person may have been in this namespace before. A key of the same name was another key.
+    const auto secrets = TRY(session.Query(
+        "SELECT id FROM grants WHERE first_id = ? UNION SELECT by_id FROM grants WHERE by_id = ?"
+        " UNION SELECT by_id FROM grants WHERE ? AND by_namespace = ? AND by_key = ?",
+        first, first, IsPerson(key), name, key));
+    Descendants found = TRY(FindDescendants(session, secrets));
+    found.ids.erase(nonce);  // It may have replaced its own secret.
     for (const NamespaceId& space : found.namespaces) {
       if (among.Contains(space)) TRY(AddLiveGrants(session, space, found.ids, grants));
     }
+    return grants;
+  });
+}
+
+Result<KeyGrants> GrantStore::FindGrantsOfPerson(const std::string& email) const {
+  return database_.OnOneConnection<KeyGrants>([&](Session& session) -> Result<KeyGrants> {
+    const auto hers =
+        TRY(session.Query("SELECT DISTINCT by_id FROM grants WHERE by_key = ?", email));
+    const Descendants found = TRY(FindDescendants(session, hers));
+    KeyGrants grants;
+    for (const NamespaceId& space : found.namespaces)
+      TRY(AddLiveGrants(session, space, found.ids, grants));
     return grants;
   });
 }

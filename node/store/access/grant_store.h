@@ -37,6 +37,9 @@ class GrantStore {
   Result<KeyGrants> FindGrantsOf(const NamespaceId& name, const std::string& key,
                                  const NamespaceScope& among) const;
 
+  /// Returns what any key with the name `email` has set, also one that is deleted.
+  Result<KeyGrants> FindGrantsOfPerson(const std::string& email) const;
+
   /// Records a use at `time`, unless the last one is recent. Returns the time that is stored.
   Result<std::int64_t> RecordUse(const NamespaceId& name, const std::string& nonce,
                                  std::int64_t time);

@@ -3,6 +3,7 @@
 
 #include "node/store/access/namespace_limits.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -15,12 +16,6 @@ constexpr std::string_view kFileIsDue =
     "delete_at <= UNIX_TIMESTAMP(NOW(6)) AND NOT EXISTS (SELECT 1 FROM apply_locks k"
     " WHERE k.namespace = lab_deadlines.namespace AND k.expires_at > UNIX_TIMESTAMP(NOW(6)))";
 
-Event EventOfFile(const LabFile& file, std::string_view what) {
-  return {.object_type = "namespace",
-          .object = file.owner.value,
-          .message = fmt::format("lab file {} {}", file.name, what)};
-}
-
 }  // namespace
 
 Result<void> LabDeadlineStore::Set(const LabFile& file, std::int64_t seconds) {
@@ -30,7 +25,7 @@ Result<void> LabDeadlineStore::Set(const LabFile& file, std::int64_t seconds) {
         TRY(session.Execute(fmt::format("DELETE FROM {}", kRowOfFile), file.owner, file.name)) > 0;
     if (seconds == 0) {
       if (!had_deadline) return {};
-      return events_.Add(session, EventOfFile(file, "no longer has a deadline"));
+      return events_.Add(session, {Action::kLabDeadlineRemoved, file.owner, {{"name", file.name}}});
     }
     TRY(CheckAllUpgraded(session));
     const auto others =
@@ -40,10 +35,12 @@ Result<void> LabDeadlineStore::Set(const LabFile& file, std::int64_t seconds) {
                   file.owner, kMaxDeadlines);
     }
     TRY(session.Execute(
-        "REPLACE INTO lab_deadlines (namespace, name_hash, name, delete_after, delete_at)"
+        "INSERT INTO lab_deadlines (namespace, name_hash, name, delete_after, delete_at)"
         " VALUES (?, SHA2(?, 256), ?, ?, UNIX_TIMESTAMP(NOW(6)) + ?)",
         file.owner, file.name, file.name, seconds, seconds));
-    return events_.Add(session, EventOfFile(file, fmt::format("stays for {} s", seconds)));
+    return events_.Add(
+        session,
+        {Action::kLabDeadlineSet, file.owner, {{"name", file.name}, {"seconds", seconds}}});
   });
 }
 
@@ -74,7 +71,7 @@ Result<bool> LabDeadlineStore::RemoveIfDue(const LabFile& file) {
     const auto removed = TRY(session.Execute(
         fmt::format("DELETE FROM {} AND {}", kRowOfFile, kFileIsDue), file.owner, file.name));
     if (removed == 0) return false;
-    TRY(events_.Add(session, EventOfFile(file, "deleted because its time is over")));
+    TRY(events_.Add(session, {Action::kLabExpired, file.owner, {{"name", file.name}}}));
     return true;
   });
 }

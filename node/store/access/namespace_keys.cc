@@ -3,10 +3,11 @@
 #include <algorithm>
 
 #include "node/base/uuid.h"
+#include "node/model/person.h"
 #include "node/store/access/grant_store.h"
 #include "node/store/access/namespace_rows.h"
 #include "node/store/access/namespace_store.h"
-#include "node/store/tombstones.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -24,6 +25,15 @@ Result<std::vector<std::string>> RemoveKey(Session& session, const NamespaceId& 
     }
   }
   return nonces;
+}
+
+Result<void> KeepGrantor(Session& session, const std::string& old_nonce, const std::string& nonce) {
+  TRY(
+      session.Execute("UPDATE grants n JOIN grants o ON o.id = ? SET n.by_id = o.by_id, "
+                      "n.through_id = o.through_id,"
+                      " n.by_namespace = o.by_namespace, n.by_key = o.by_key WHERE n.id = ?",
+                      old_nonce, nonce));
+  return {};
 }
 
 }  // namespace
@@ -50,10 +60,20 @@ Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey&
                                     const Grantor& by) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockLiveNamespace(session, name));
+    const auto same_name = TRY(session.Query(
+        "SELECT nonce, 0, 0 FROM namespace_keys WHERE namespace = ? AND name = ? UNION ALL"
+        " SELECT nonce, read_only, expires_at FROM lesser_keys WHERE namespace = ? AND name = ?",
+        name, key.name, name, key.name));
     TRY(InsertKey(session, name, key, by));
-    TRY(Record(session, name,
-               fmt::format("key {} set{}{}", key.name, key.read_only ? ", read-only" : "",
-                           key.expires_at != 0 ? ", expiring" : "")));
+    for (const Row& old : same_name) {
+      // A person gets no new secret, so with the same rights she still owes her access to the
+      // inviter.
+      if (IsPerson(key.name) && (old.Integer(1) != 0) == key.read_only &&
+          old.Integer(2) == key.expires_at)
+        TRY(KeepGrantor(session, old.Text(0), key.nonce));
+    }
+    TRY(Record(session, name, same_name.empty() ? Action::kKeyAdded : Action::kKeyReplaced,
+               {{"key", key.name}, {"read_only", key.read_only}, {"expires_at", key.expires_at}}));
     return NoteNamespaceChange(session, name);
   });
 }
@@ -61,15 +81,10 @@ Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey&
 Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const auto nonces = TRY(RemoveKey(session, name, key));
-    for (const std::string& nonce : nonces) TRY(AddTombstone(session, nonce));
     if (nonces.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
-    TRY(Record(session, name, fmt::format("key {} deleted", key)));
+    TRY(Record(session, name, Action::kKeyDeleted, {{"key", key}}));
     return NoteNamespaceChange(session, name);
   });
-}
-
-Result<bool> NamespaceStore::WasKeyDeleted(const std::string& nonce) const {
-  return HasTombstone(database_, nonce);
 }
 
 // A full key hides a lesser one of the same name: see ToNamespace().
@@ -107,7 +122,7 @@ Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& o
     TRY(session.Execute(
         "INSERT INTO namespace_trust (namespace, trusted, grant_id) VALUES (?, ?, ?)", name, other,
         grant));
-    TRY(Record(session, name, fmt::format("trust in namespace {} added", other)));
+    TRY(Record(session, name, Action::kTrustAdded, {{"trusted", other.value}}));
     return NoteNamespaceChange(session, name);
   });
 }
@@ -125,7 +140,7 @@ Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId
       return Fail(Code::kNotFound, "namespace {:.63} not found among the trusted namespaces of {}",
                   other, name);
     }
-    TRY(Record(session, name, fmt::format("trust in namespace {} removed", other)));
+    TRY(Record(session, name, Action::kTrustRemoved, {{"trusted", other.value}}));
     return NoteNamespaceChange(session, name);
   });
 }

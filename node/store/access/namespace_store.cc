@@ -18,6 +18,7 @@
 #include "node/store/networks/lan_rules.h"
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -171,7 +172,8 @@ Result<void> WriteLimits(Session& session, const NamespaceId& name, const Limits
 
 std::string InWords(const Limits& amounts) {
   std::string words;
-  for (const auto& [resource, most] : amounts) words += fmt::format(" {}={}", resource, most);
+  for (const auto& [resource, most] : amounts)
+    words += fmt::format("{}{}={}", words.empty() ? "" : " ", resource, most);
   return words;
 }
 
@@ -225,10 +227,9 @@ Result<void> LockLiveNamespace(Session& session, const NamespaceId& name) {
   return {};
 }
 
-Result<void> NamespaceStore::Record(Session& session, const NamespaceId& name,
-                                    std::string message) {
-  return events_.Add(
-      session, {.object_type = "namespace", .object = name.value, .message = std::move(message)});
+Result<void> NamespaceStore::Record(Session& session, const NamespaceId& name, Action action,
+                                    nlohmann::json extra) {
+  return events_.Add(session, {action, name, std::move(extra)});
 }
 
 Result<void> NamespaceStore::Create(const NamespaceId& name, const std::optional<NamespaceKey>& key,
@@ -236,8 +237,8 @@ Result<void> NamespaceStore::Create(const NamespaceId& name, const std::optional
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(InsertNamespace(session, name));
     if (key) TRY(InsertKey(session, name, *key, by));
-    return Record(session, name,
-                  key ? "namespace created, with the key " + key->name : "namespace created");
+    return Record(session, name, Action::kNamespaceCreated,
+                  key ? nlohmann::json{{"key", key->name}} : nlohmann::json::object());
   });
 }
 
@@ -264,8 +265,8 @@ Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const Namespac
       return WriteLimits(session, name, limits);
     }));
     TRY(NoteNamespaceChange(session, parent));
-    TRY(Record(session, parent, fmt::format("child {} created", name)));
-    return Record(session, name, fmt::format("namespace created, as a child of {}", parent));
+    TRY(Record(session, parent, Action::kChildCreated, {{"child", name.value}}));
+    return Record(session, name, Action::kNamespaceCreated, {{"parent", parent.value}});
   });
 }
 
@@ -305,7 +306,8 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
           "namespace_children", "uploads", "blob_metadata"}) {
       TRY(session.Execute(fmt::format("DELETE FROM {} WHERE namespace = ?", table), name));
     }
-    if (!parent.empty()) TRY(Record(session, parent, fmt::format("child {} deleted", name)));
+    if (!parent.empty())
+      TRY(Record(session, parent, Action::kChildDeleted, {{"child", name.value}}));
     TRY(EndGrantsOf(session, name));
     TRY(EndAllTrust(session, name));
     // The remaining instances have failed, and nobody could delete them later.
@@ -324,7 +326,7 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
                         "stop_after = 0, version = version + 1,"
                         " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE name = ?",
                         name));
-    return Record(session, name, "namespace deleted");
+    return Record(session, name, Action::kNamespaceDeleted);
   });
 }
 
@@ -353,8 +355,8 @@ Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& li
                      [&] { return WriteLimits(session, name, limits); }));
     // Galera sees a conflict between two hosts only in rows that both change.
     if (!parent.empty()) TRY(NoteNamespaceChange(session, parent));
-    return Record(session, name,
-                  limits.empty() ? "limits removed" : "limits set:" + InWords(limits));
+    if (limits.empty()) return Record(session, name, Action::kLimitsRemoved);
+    return Record(session, name, Action::kLimitsSet, {{"limits", InWords(limits)}});
   });
 }
 
@@ -374,8 +376,8 @@ Result<void> NamespaceStore::SetBudget(const NamespaceId& name, const Limits& bu
     TRY(WithinBudget(session, name,
                      [&] { return WriteAmounts(session, "namespace_budgets", name, budget); }));
     TRY(NoteNamespaceChange(session, name));
-    return Record(session, name,
-                  budget.empty() ? "budget removed" : "budget set:" + InWords(budget));
+    if (budget.empty()) return Record(session, name, Action::kBudgetRemoved);
+    return Record(session, name, Action::kBudgetSet, {{"budget", InWords(budget)}});
   });
 }
 
@@ -410,7 +412,7 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
       TRY(session.Execute(
           "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
           one));
-      TRY(Record(session, one, "reach set: " + ReachView(reach).dump()));
+      TRY(Record(session, one, Action::kReachSet, {{"reach", ReachView(reach).dump()}}));
     }
     return {};
   });
@@ -422,7 +424,8 @@ Result<void> NamespaceStore::SetDefaultReach(const Reach& reach) {
         session.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)"
                         " ON DUPLICATE KEY UPDATE value = VALUES(value)",
                         kDefaultReach, ToColumn(reach)));
-    return Record(session, kSystemNamespace, "default reach set: " + ReachView(reach).dump());
+    return Record(session, kSystemNamespace, Action::kReachDefaultSet,
+                  {{"reach", ReachView(reach).dump()}});
   });
 }
 
@@ -455,9 +458,8 @@ Result<void> NamespaceStore::SetStopAfter(const NamespaceId& name, std::int64_t 
                               seconds, one, seconds));
       if (changed == 0) continue;
       TRY(ResetStopTimes(session, one));
-      TRY(Record(
-          session, one,
-          seconds == 0 ? "stop-after removed" : fmt::format("stop-after set: {} s", seconds)));
+      TRY(Record(session, one, seconds == 0 ? Action::kStopAfterRemoved : Action::kStopAfterSet,
+                 {{"seconds", seconds}}));
     }
     return {};
   });
@@ -469,7 +471,8 @@ Result<void> NamespaceStore::SetPublicPorts(const NamespaceId& name, const std::
     TRY(session.Execute(
         "UPDATE namespaces SET public_ports = ?, version = version + 1 WHERE name = ?", ports,
         name));
-    return Record(session, name, "public ports granted: " + (ports.empty() ? "none" : ports));
+    return Record(session, name, Action::kPublicPortsGranted,
+                  {{"ports", ports.empty() ? "none" : ports}});
   });
 }
 

@@ -47,8 +47,6 @@ class NamespaceStore {
   /// Adds the key, or replaces the one with the same name.
   Result<void> PutKey(const NamespaceId& name, const NamespaceKey& key, const Grantor& by = {});
   Result<void> DeleteKey(const NamespaceId& name, const std::string& key);  ///< kNotFound
-  /// Whether DeleteKey() has ended the key with this nonce. False for a replaced key.
-  Result<bool> WasKeyDeleted(const std::string& nonce) const;
   /// kNotFound if the namespace does not exist.
   Result<std::vector<NamespaceKey>> Keys(const NamespaceId& name) const;
 
@@ -88,7 +86,8 @@ class NamespaceStore {
   Result<std::int64_t> Reap(double age_s);
 
  private:
-  Result<void> Record(Session& session, const NamespaceId& name, std::string message);
+  Result<void> Record(Session& session, const NamespaceId& name, Action action,
+                      nlohmann::json extra = nlohmann::json::object());
 
   Database& database_;
   EventStore& events_;

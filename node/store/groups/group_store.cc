@@ -19,6 +19,7 @@
 #include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -60,8 +61,23 @@ Result<void> CheckNames(Session& session, const Group& group) {
   return {};
 }
 
-Event EventOf(const GroupId& group, std::string message) {
-  return {.object_type = "group", .object = group.value, .message = std::move(message)};
+/// One request may scale, roll and change a group.
+std::vector<NewEvent> EventsOfChange(Group before, Group after) {
+  const auto take_revision = [](Group& group) {
+    nlohmann::json revision = group.wanted.value(kRevision, nlohmann::json());
+    group.wanted.erase(kRevision);
+    return revision;
+  };
+  std::vector<NewEvent> events;
+  if (before.keep != after.keep)
+    events.push_back(
+        {Action::kGroupScaled, after.uuid, {{"from", before.keep}, {"to", after.keep}}});
+  if (take_revision(before) != take_revision(after))
+    events.push_back({Action::kGroupRolled, after.uuid});
+  if (events.empty() || before.wanted != after.wanted || before.ready != after.ready ||
+      before.surge != after.surge)
+    events.push_back({Action::kGroupChanged, after.uuid});
+  return events;
 }
 
 /// 0.6.0 would give the members floating addresses with all ports open, or fail to create them.
@@ -74,12 +90,12 @@ Result<void> CheckNodesKnowRequest(Session& session, const Group& group) {
 }
 
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
-                           std::string message) {
+                           const NewEvent& event) {
   TRY(CheckNodesKnowProtocols(session, group.published));
   TRY(session.Execute(
       "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?",
       ToText(group.published), group.uuid));
-  return events.Add(session, EventOf(group.uuid, std::move(message)));
+  return events.Add(session, event);
 }
 
 /// Its interfaces are freed with the instance, or now if it is deleted.
@@ -94,8 +110,8 @@ Result<void> LeaveGroup(Session& session, const InstanceId& member) {
 /// Ends a member without its node, which deletes the disks when it is back.
 Result<void> EndLost(Session& session, EventStore& events, const InstanceId& id,
                      std::string_view node) {
-  TRY(BeginDeletion(session, events, id, fmt::format("instance ended: its node {} is lost", node)));
-  TRY(EndInstance(session, events, id, "its group goes on without it"));
+  TRY(BeginDeletion(session, events, id, Action::kMemberLost, {{"node", node}}));
+  TRY(EndInstance(session, events, id, Action::kMemberAbandoned));
   return AddTombstone(session, id.value);
 }
 
@@ -172,7 +188,7 @@ Result<Group> GroupStore::Create(const Group& wanted) {
                      Fail(Code::kConflict, "group {} already exists", wanted.name));
     }
     if (!inserted) return tl::unexpected(inserted.error());
-    return events_.Add(session, EventOf(wanted.uuid, "group created"));
+    return events_.Add(session, {Action::kGroupCreated, wanted.uuid});
   }));
   return Find(wanted.uuid);
 }
@@ -191,11 +207,11 @@ Result<Group> GroupStore::Find(const GroupId& id) const {
 Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
   return database_.Transaction<Group>([&](Session& session) -> Result<Group> {
     Group group = TRY(LockGroup(session, id));
-    const std::int64_t kept = group.keep;
+    const Group before = group;
     const RequestEffects effects = TRY(change(group, TRY(SelectInstances(session, {.group = id}))));
     TRY(CheckNodesKnowRequest(session, group));
-    if (group.keep > kept) TRY(CheckNames(session, group));
-    if (group.keep < kept) TRY(FreePlaces(session, group));
+    if (group.keep > before.keep) TRY(CheckNames(session, group));
+    if (group.keep < before.keep) TRY(FreePlaces(session, group));
     if (effects.interfaces) TRY(ClaimGroupPorts(session, group, *effects.interfaces));
     const std::string mark = MarkOf(group.wanted);
     for (const InstanceId& member : effects.unchanged) {
@@ -217,7 +233,7 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
         GroupText(group.previous), group.completed, id));
     ++group.version;
     group.problem = "";
-    TRY(events_.Add(session, EventOf(id, "group changed")));
+    for (const NewEvent& event : EventsOfChange(before, group)) TRY(events_.Add(session, event));
     return group;
   });
 }
@@ -228,8 +244,8 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
     Group group = TRY(LockGroup(session, id));
     const PublishedPort port = TRY(wanted.AddedTo(group.published));
     if (std::ranges::count(group.published, port) > 0) return {};
-    if (const auto message = ChangeInPlace(group.published, port))
-      return SetGroupPorts(session, events_, group, *message);
+    if (const auto event = ChangeInPlace(id, group.published, port))
+      return SetGroupPorts(session, events_, group, *event);
     // A port becomes public without being closed first.
     EraseUnlessPublic(group.published, port);
     if (group.published.size() >= kMaxPorts) {
@@ -243,7 +259,7 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
     group.published.push_back(port);
     TRY(ClaimGroupPorts(session, group, interfaces, in_cluster));
     if (port.is_public) TRY(CheckMayBePublic(session, group.name_space, port.port));
-    return SetGroupPorts(session, events_, group, PublishedMessage(port));
+    return SetGroupPorts(session, events_, group, PublishedEvent(id, port));
   });
 }
 
@@ -260,7 +276,7 @@ Result<void> GroupStore::Unpublish(const GroupId& id, int port, Protocol protoco
                           " WHERE uuid = ? AND ready_by = 'port'",
                           id));
     }
-    return SetGroupPorts(session, events_, group, UnpublishedMessage(port, protocol));
+    return SetGroupPorts(session, events_, group, UnpublishedEvent(id, port, protocol));
   });
 }
 
@@ -271,10 +287,7 @@ Result<void> GroupStore::AdoptPort(const GroupId& id, int port) {
         " WHERE uuid = ? AND ready = 'created' AND ready_by = ''",
         fmt::format("tcp/{}", port), id));
     if (changed == 0) return {};
-    return events_.Add(
-        session,
-        EventOf(id,
-                fmt::format("port {} is the health check, because members answer there", port)));
+    return events_.Add(session, {Action::kGroupPortAdopted, id, {{"port", port}}});
   });
 }
 
@@ -292,12 +305,13 @@ Result<std::vector<Instance>> GroupStore::Delete(const GroupId& id) {
             TRY(DeleteInterfaces(session, events_, member));
             continue;
           }
-          TRY(BeginDeletion(session, events_, member, "instance deleted with its group"));
+          TRY(BeginDeletion(session, events_, member, Action::kMemberRemoved,
+                            {{"with_group", true}}));
           Instance& deleted = members.emplace_back();
           deleted.uuid = member;
           deleted.node = NodeId(row.Text(1));
         }
-        TRY(events_.Add(session, EventOf(id, "group deleted")));
+        TRY(events_.Add(session, {Action::kGroupDeleted, id}));
         TRY(session.Execute("DELETE FROM instance_groups WHERE uuid = ?", id));
         return members;
       });
@@ -366,7 +380,7 @@ Result<void> GroupStore::End(const Group& group, const std::vector<Instance>& me
       return Fail(Code::kNotReady, "group {} has changed", group.name);
     for (const Instance& member : present) {
       if (std::ranges::count(ending, member.uuid) == 0) continue;
-      TRY(BeginDeletion(session, events_, member.uuid, "instance deleted: " + why));
+      TRY(BeginDeletion(session, events_, member.uuid, Action::kMemberRemoved, {{"reason", why}}));
       if (member.lost_from) TRY(EndLost(session, events_, member.uuid, member.node.value));
     }
     return {};
@@ -397,7 +411,7 @@ Result<void> GroupStore::SetProblem(const Group& group, const std::string& probl
                             " WHERE uuid = ? AND version = ? AND problem <> ?",
                             text, group.uuid, group.version, text));
     if (changed == 0 || text.empty()) return {};
-    return events_.Add(session, EventOf(group.uuid, text));
+    return events_.Add(session, {Action::kGroupBlocked, group.uuid, {{"reason", text}}});
   });
 }
 
@@ -408,7 +422,7 @@ Result<void> GroupStore::SetComplete(const Group& group) {
         " WHERE uuid = ? AND version = ?",
         MarkOf(group.wanted), group.uuid, group.version));
     if (changed == 0) return {};
-    return events_.Add(session, EventOf(group.uuid, "group complete"));
+    return events_.Add(session, {Action::kGroupCompleted, group.uuid});
   });
 }
 
@@ -434,11 +448,7 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
           "UPDATE instances SET spec = JSON_SET(spec, '$.ssh_key', ?) WHERE uuid = ?", *as.ssh_key,
           taken));
     }
-    TRY(events_.Add(session, {.object_type = "instance",
-                              .object = taken.value,
-                              .message = fmt::format("instance taken out of its group, where it was"
-                                                     " called {}",
-                                                     rows[0].Text(1))}));
+    TRY(events_.Add(session, {Action::kMemberTaken, taken, {{"name", rows[0].Text(1)}}}));
     if (!as.command_line.empty()) {
       AgentOperation operation;
       operation.uuid = AgentOperationId(MakeUuid());
@@ -459,11 +469,7 @@ Result<void> GroupStore::TakeAgain(const InstanceId& member, const std::string& 
                     StopTimeAssignments()),
         name, member));
     if (changed == 0) return {};
-    return events_.Add(
-        session,
-        {.object_type = "instance",
-         .object = member.value,
-         .message = "instance taken out of its group again, because the database had lost that"});
+    return events_.Add(session, {Action::kMemberTakenAgain, member});
   });
 }
 

@@ -3,6 +3,7 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -43,11 +44,9 @@ Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared)
                             " WHERE uuid = ? AND shared_with_children <> ?",
                             shared ? 1 : 0, id, shared ? 1 : 0));
     if (changed == 0) return {};
-    return events_.Add(
-        session, {.object_type = "artifact",
-                  .object = id.value,
-                  .type = "mutate",
-                  .message = shared ? "shared with children" : "no longer shared with children"});
+    return events_.Add(session, {shared ? Action::kArtifactShared : Action::kArtifactUnshared,
+                                 id,
+                                 {{"with_children", true}}});
   });
 }
 
@@ -66,9 +65,8 @@ Result<void> ArtifactStore::RecordDownload(const BlobId& blob, const NamespaceSc
                                 where.values))) {
       // Parts may be requested in parallel.
       TRY(session.Query("SELECT 1 FROM artifacts WHERE uuid = ? FOR UPDATE", row.Text(0)));
-      const Event event{.object_type = "artifact",
-                        .object = row.Text(0),
-                        .message = fmt::format("blob {} downloaded", blob)};
+      const NewEvent event{
+          Action::kArtifactDownloaded, ArtifactId(row.Text(0)), {{"blob_uuid", blob.value}}};
       if (!is_part || !TRY(WasJustAdded(session, event, kLongestPause)))
         TRY(events_.Add(session, event));
     }
@@ -82,10 +80,7 @@ Result<void> ArtifactStore::SetShared(Session& session, const ArtifactId& id, bo
       "UPDATE artifacts SET shared = ?, version = version + 1 WHERE uuid = ? AND shared <> ?",
       shared ? 1 : 0, id, shared ? 1 : 0));
   if (changed == 0) return {};
-  return events_.Add(session, {.object_type = "artifact",
-                               .object = id.value,
-                               .type = "mutate",
-                               .message = shared ? "shared" : "no longer shared"});
+  return events_.Add(session, {shared ? Action::kArtifactShared : Action::kArtifactUnshared, id});
 }
 
 }  // namespace sf::store

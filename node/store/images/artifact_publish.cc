@@ -29,11 +29,9 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication,
     if (!newest.empty() && newest[0].Text(0) == publication.blob.value) return id;
     dropped = TRY(AddVersion(session, id.value, publication.blob.value));
     TRY(CheckLimits(session, publication.name_space, limits, {{"disk", 0}}));  // It counts already.
-    TRY(events_.Add(
-        session, {.object_type = "artifact",
-                  .object = id.value,
-                  .message = publication.message,
-                  .extra = {{"blob_uuid", publication.blob.value}, {"sha256", blob[0].Text(0)}}}));
+    NewEvent event{publication.action, id, publication.extra};
+    event.extra.update({{"blob_uuid", publication.blob.value}, {"sha256", blob[0].Text(0)}});
+    TRY(events_.Add(session, event));
     return id;
   };
   const ArtifactId id =

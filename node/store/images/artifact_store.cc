@@ -12,6 +12,7 @@
 #include "node/store/metadata.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -202,9 +203,7 @@ Result<Artifact> ArtifactStore::Request(const NamespaceId& name_space, const std
             " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND fetch_node <> ?",
             node, made, node));
         if (changed == 0) return made;
-        TRY(events_.Add(
-            session,
-            {.object_type = "artifact", .object = made.value, .message = "fetch requested"}));
+        TRY(events_.Add(session, {Action::kFetchRequested, made}));
         return made;
       }));
   return Find(id);
@@ -271,12 +270,9 @@ Result<void> ArtifactStore::RecordProgress(const std::string& url, std::int64_t 
       TRY(session.Execute("UPDATE artifacts SET fetched_bytes = ?, total_bytes = ? WHERE uuid = ?",
                           done, total, uuid));
       if (!with_event) continue;
-      TRY(events_.Add(session,
-                      {.object_type = "artifact",
-                       .object = uuid,
-                       .type = "status",
-                       .message = from.empty() ? "fetching" : "copying from node " + from.value,
-                       .extra = {{"bytes", done}, {"total_bytes", total}}}));
+      TRY(events_.Add(session, {from.empty() ? Action::kFetchProgressed : Action::kFetchCopying,
+                                ArtifactId(uuid),
+                                {{"bytes", done}, {"total_bytes", total}, {"node", from.value}}}));
     }
     return {};
   });
@@ -309,11 +305,9 @@ Result<std::vector<std::string>> ArtifactStore::DropOldVersions(Session& session
         version.Integer(0)));
     dropped.push_back(fmt::format("version {} of {} is deleted, because max_versions is {}",
                                   version.Integer(0), version.Text(2), version.Integer(3)));
-    TRY(events_.Add(session, {.object_type = "artifact",
-                              .object = artifact,
-                              .type = "prune",
-                              .message = dropped.back(),
-                              .extra = {{"blob_uuid", version.Text(1)}}}));
+    TRY(events_.Add(session, {Action::kVersionDisplaced,
+                              ArtifactId(artifact),
+                              {{"reason", dropped.back()}, {"blob_uuid", version.Text(1)}}}));
   }
   return dropped;
 }
@@ -348,13 +342,13 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
           " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
           blob.fetched_size, blob.fetched_size, Storable(refresh.error), refresh.asked_us, uuid));
       if (changed || !note.empty()) {
-        TRY(events_.Add(session, {.object_type = "artifact",
-                                  .object = uuid,
-                                  .message = note.empty() ? "image fetched" : note,
-                                  .extra = {{"sha256", blob.sha256},
-                                            {"bytes", blob.fetched_size},
-                                            {"virtual_bytes", blob.virtual_size},
-                                            {"format", blob.source_format}}}));
+        TRY(events_.Add(session, {Action::kFetchCompleted,
+                                  ArtifactId(uuid),
+                                  {{"note", note.empty() ? "image fetched" : note},
+                                   {"sha256", blob.sha256},
+                                   {"bytes", blob.fetched_size},
+                                   {"virtual_bytes", blob.virtual_size},
+                                   {"format", blob.source_format}}}));
       }
     }
     return {};
@@ -377,9 +371,7 @@ Result<void> ArtifactStore::FailFetch(Session& session, const std::string& artif
       " error_message = ?, fetch_node = '', refresh_asked_us = 0, version = version + 1,"
       " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
       Storable(message), artifact));
-  return events_.Add(
-      session,
-      {.object_type = "artifact", .object = artifact, .message = "fetch failed: " + message});
+  return events_.Add(session, {Action::kFetchFailed, ArtifactId(artifact), {{"error", message}}});
 }
 
 Result<void> ArtifactStore::SetMaxVersions(const ArtifactId& id, std::int64_t count) {
@@ -390,10 +382,7 @@ Result<void> ArtifactStore::SetMaxVersions(const ArtifactId& id, std::int64_t co
                         " WHERE uuid = ? AND live = 1",
                         count, id));
     TRY(DropOldVersions(session, id.value));
-    return events_.Add(session, {.object_type = "artifact",
-                                 .object = id.value,
-                                 .type = "mutate",
-                                 .message = fmt::format("at most {} versions are kept", count)});
+    return events_.Add(session, {Action::kVersionLimitSet, id, {{"count", count}}});
   });
 }
 
@@ -410,23 +399,19 @@ Result<void> ArtifactStore::DeleteVersion(const ArtifactId& id, std::int64_t ind
     if (std::ranges::none_of(rows, [&](const Row& row) { return row.Integer(0) == index; })) {
       return Fail(Code::kNotFound, "version {} of artifact {} not found", index, id);
     }
-    TRY(events_.Add(session, {.object_type = "artifact",
-                              .object = id.value,
-                              .message = fmt::format("version {} deleted", index)}));
+    TRY(events_.Add(session, {Action::kVersionDeleted, id, {{"index", index}}}));
     const bool deleted = rows.size() == 1 && TRY(DeleteArtifact(session, id));
     TRY(session.Execute(
         "DELETE FROM artifact_versions WHERE artifact_uuid = ? AND version_index = ?", id, index));
     if (!deleted) return {};
-    return events_.Add(
-        session, {.object_type = "artifact", .object = id.value, .message = "artifact deleted"});
+    return events_.Add(session, {Action::kArtifactDeleted, id});
   });
 }
 
 Result<void> ArtifactStore::Delete(const ArtifactId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     if (!TRY(DeleteArtifact(session, id))) return {};
-    return events_.Add(
-        session, {.object_type = "artifact", .object = id.value, .message = "artifact deleted"});
+    return events_.Add(session, {Action::kArtifactDeleted, id});
   });
 }
 

@@ -48,7 +48,9 @@ struct Publication {
   std::string source_url;
   BlobId blob;
   bool shared = false;
-  std::string message;  ///< becomes an event of the artifact
+  // These become an event of the artifact.
+  Action action = {};
+  nlohmann::json extra = nlohmann::json::object();
 };
 
 /// Whether a cached copy that was checked a short while ago satisfies a request for an image.

@@ -14,6 +14,7 @@
 #include "node/store/images/snapshot_store.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 #include "node/types/image.h"
 
@@ -175,10 +176,9 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
         part.artifact, LineageOf(instance), name, RecordForRestore(instance), parts.dump(),
         last.at(0).Integer(0) + 1, series == Series::kNone ? InstanceId() : instance.uuid,
         ToString(series)));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = instance.uuid.value,
-                                 .message = fmt::format("snapshot {} requested", name),
-                                 .extra = {{"devices", devices}}});
+    return events_.Add(
+        session,
+        {Action::kSnapshotRequested, instance.uuid, {{"snapshot", name}, {"devices", devices}}});
   });
 }
 
@@ -248,7 +248,7 @@ Result<std::int64_t> NamedSnapshotStore::Delete(const NamedSnapshot& snapshot,
 }
 
 Result<void> NamedSnapshotStore::Publish(const Instance& instance, const ArtifactId& artifact,
-                                         const std::vector<BlobId>& parts, const Event& event) {
+                                         const std::vector<BlobId>& parts, const NewEvent& event) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Limits limits = TRY(LockNamespace(session, instance.spec.name_space));
     // Earlier failures go, too, so that a rebuild does not take one for the last snapshot.
@@ -299,14 +299,12 @@ Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
 
 Result<void> DeleteNamedSnapshot(Session& session, EventStore& events,
                                  const NamedSnapshot& snapshot, const InstanceId& instance,
-                                 std::string_view why) {
+                                 std::int64_t keep) {
   if (!TRY(DeleteArtifact(session, snapshot.artifact))) return {};
-  TRY(events.Add(session, {.object_type = "artifact",
-                           .object = snapshot.artifact.value,
-                           .message = "artifact deleted"}));
-  return events.Add(session, {.object_type = "instance",
-                              .object = instance.value,
-                              .message = fmt::format("snapshot {} deleted{}", snapshot.name, why)});
+  TRY(events.Add(session, {Action::kArtifactDeleted, snapshot.artifact}));
+  NewEvent event{Action::kSnapshotDeleted, instance, {{"snapshot", snapshot.name}}};
+  if (keep > 0) event.extra["keep"] = keep;
+  return events.Add(session, event);
 }
 
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact) {

@@ -60,7 +60,7 @@ class NamedSnapshotStore {
   /// stored. Adds `event`. It can be repeated, and keeps nothing if the snapshot was deleted. A
   /// scheduled one displaces older ones.
   Result<void> Publish(const Instance& instance, const ArtifactId& artifact,
-                       const std::vector<BlobId>& parts, const Event& event);
+                       const std::vector<BlobId>& parts, const NewEvent& event);
 
  private:
   Database& database_;
@@ -71,10 +71,11 @@ class NamedSnapshotStore {
 Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
                                                         const NamedSnapshotFilter& filter);
 
-/// Adds an event to `instance`, which says that the snapshot was deleted, and `why`.
+/// Adds an event to `instance`, which says that the snapshot was deleted. `keep` is that of
+/// the schedule that displaces it, if any.
 Result<void> DeleteNamedSnapshot(Session& session, EventStore& events,
                                  const NamedSnapshot& snapshot, const InstanceId& instance,
-                                 std::string_view why = "");
+                                 std::int64_t keep = 0);
 
 /// Returns kConflict for a named snapshot, which must not lose a version.
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);

@@ -35,9 +35,8 @@ Result<void> AdvanceSeries(Session& session, EventStore& events, const Instance&
   // The instance or its schedule has ended during the copy.
   if (!schedule) return LeaveSeries(session, artifact.value);
   const auto all = TRY(SelectNamedSnapshots(session, {.lineage = LineageOf(instance)}));
-  const std::string why = fmt::format(", because the schedule keeps {}", schedule->keep);
   for (const NamedSnapshot& old : DisplacedFrom(all, schedule->keep))
-    TRY(DeleteNamedSnapshot(session, events, old, instance.uuid, why));
+    TRY(DeleteNamedSnapshot(session, events, old, instance.uuid, schedule->keep));
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -98,10 +99,7 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
       TRY(InsertSnapshot(session, snapshot, instance.node));
       made.push_back(std::move(snapshot));
     }
-    TRY(events_.Add(session, {.object_type = "instance",
-                              .object = instance.uuid.value,
-                              .message = "snapshot requested",
-                              .extra = {{"devices", devices}}}));
+    TRY(events_.Add(session, {Action::kSnapshotRequested, instance.uuid, {{"devices", devices}}}));
     return made;
   });
 }
@@ -158,7 +156,7 @@ Result<void> SnapshotStore::RecordProgress(const InstanceId& instance, std::int6
   return {};
 }
 
-Result<void> SnapshotStore::Done(const BlobId& blob, const Event& event) {
+Result<void> SnapshotStore::Done(const BlobId& blob, const NewEvent& event) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(session.Execute("DELETE FROM snapshots WHERE blob_uuid = ?", blob));
     return events_.Add(session, event);
@@ -199,11 +197,11 @@ Result<void> SnapshotStore::FailIn(Session& session, const Snapshot& snapshot,
       session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
                       " error_message = ?, version = version + 1 WHERE uuid = ? AND live = 1",
                       Storable(message), snapshot.artifact));
-  return events_.Add(session,
-                     {.object_type = "instance",
-                      .object = snapshot.instance.value,
-                      .message = fmt::format("snapshot of {} failed: {}", snapshot.device, message),
-                      .extra = {{"device", snapshot.device}, {"blob_uuid", snapshot.blob.value}}});
+  return events_.Add(
+      session,
+      {Action::kSnapshotFailed,
+       snapshot.instance,
+       {{"device", snapshot.device}, {"blob_uuid", snapshot.blob.value}, {"error", message}}});
 }
 
 Result<SnapshotDebt> SnapshotStore::DebtOf(const InstanceId& instance) const {

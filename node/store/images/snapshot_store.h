@@ -43,7 +43,7 @@ class SnapshotStore {
   Result<void> RecordProgress(const InstanceId& instance, std::int64_t bytes,
                               std::int64_t total_bytes);
   /// Call when the snapshot is a version. Adds `event`, which is about the instance.
-  Result<void> Done(const BlobId& blob, const Event& event);
+  Result<void> Done(const BlobId& blob, const NewEvent& event);
   /// -> error, for all of the instance that are in progress and not yet versions.
   Result<void> Fail(const InstanceId& instance, const std::string& message);
 

@@ -10,6 +10,7 @@
 #include "node/store/event_store.h"
 #include "node/store/key_ranges.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -40,13 +41,17 @@ tl::unexpected<Error> HasEnded(const AgentOperationId& id) {
   return Fail(Code::kConflict, "agent operation {} has already finished", id);
 }
 
-Event EventOf(const AgentOperation& operation, std::string message) {
+NewEvent EventOf(Action action, const AgentOperation& operation, json extra = json::object()) {
   json names = json::array();
   for (const json& command : operation.commands) names.push_back(command.value("command", ""));
-  return {.object_type = "instance",
-          .object = operation.instance.value,
-          .message = std::move(message),
-          .extra = {{"agentoperation", operation.uuid.value}, {"commands", std::move(names)}}};
+  extra.update({{"agentoperation", operation.uuid.value}, {"commands", std::move(names)}});
+  if (const std::string program = ProgramOf(operation); !program.empty())
+    extra["program"] = program;
+  for (const json& command : operation.commands) {
+    if (command.contains("purpose")) extra["purpose"] = command["purpose"];
+    if (command.contains("password_hash")) extra["purpose"] = "password";
+  }
+  return {action, operation.instance, std::move(extra)};
 }
 
 Result<void> ForgetOldest(Session& session, const InstanceId& instance) {
@@ -131,7 +136,7 @@ Result<AgentOperation> AgentOperationStore::Create(const InstanceId& instance, c
     TRY(MakeRoomForOperation(session, instance));
     TRY(InsertAgentOperation(session, made, input));
     for (const BlobId& blob : BlobsToPut(commands)) TRY(KeepBlob(session, made.uuid, blob));
-    return events_.Add(session, EventOf(made, "agent operation requested"));
+    return events_.Add(session, EventOf(Action::kAgentRequested, made));
   }));
   return made;
 }
@@ -232,13 +237,13 @@ Result<void> AgentOperationStore::Complete(const AgentOperation& operation, cons
     if (changed == 0) return HasEnded(operation.uuid);
     if (inline_file) TRY(KeepInlineFile(session, operation, *inline_file));
     for (const BlobId& blob : blobs) TRY(KeepBlob(session, operation.uuid, blob));
-    Event event = EventOf(operation, "agent operation complete");
+    NewEvent event = EventOf(Action::kAgentCompleted, operation);
     if (const std::string hash = PasswordSetBy(operation, results); !hash.empty()) {
       TRY(session.Execute(
           "UPDATE instances SET spec = JSON_SET(spec, '$.password_hash', ?), version = version + 1"
           " WHERE uuid = ?",
           hash, operation.instance));
-      event.message += ": new password";
+      event.extra["new_password"] = true;
     }
     event.duration_s = seconds;
     return events_.Add(session, event);
@@ -254,7 +259,7 @@ Result<void> AgentOperationStore::Fail(const AgentOperation& operation,
                     kAdvance, kUnfinished),
         Storable(message), operation.uuid));
     if (changed == 0) return {};
-    return events_.Add(session, EventOf(operation, "agent operation failed: " + message));
+    return events_.Add(session, EventOf(Action::kAgentFailed, operation, {{"error", message}}));
   });
 }
 

@@ -18,6 +18,7 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/nodes/upgrade.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -139,11 +140,8 @@ Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placem
   for (const Placement::Choice& choice : placement.ranked) {
     Instance instance = wanted;
     instance.node = choice.node;
-    Event placed = {.object_type = "instance",
-                    .object = wanted.uuid.value,
-                    .message = fmt::format("instance placed on {}: {}", choice.node, choice.why),
-                    .extra = placement.reasons};
-    placed.extra["node"] = choice.node.value;
+    NewEvent placed{Action::kInstancePlaced, wanted.uuid, placement.reasons};
+    placed.extra.update({{"node", choice.node.value}, {"reason", choice.why}});
     placed.extra["passed_over"] = passed_over;
     bool refused = false;
     auto made = CreateOn(instance, options, placed, refused);
@@ -160,7 +158,7 @@ Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placem
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOptions& options,
-                                         const Event& placed, bool& refused) {
+                                         const NewEvent& placed, bool& refused) {
   auto created = database_.Transaction<Instance>([&](Session& session) -> Result<Instance> {
     Instance made = wanted;
     refused = false;
@@ -281,8 +279,9 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
     TRY(PassInterfaces(session, old.uuid, made));
     // EndInstance() would record the remaining ones in the snapshots, as if they were all.
     TRY(DeleteInterfaces(session, events_, old.uuid));
-    TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
-    TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
+    TRY(ChangeState(session, old.uuid, Transition::kBeginDeletion, RequestScope::Id()));
+    TRY(EndInstance(session, events_, old.uuid, Action::kInstanceRebuilt,
+                    {{"successor", made.uuid.value}}));
     // Without a tombstone, the old disks are never deleted, but at most set aside. After an
     // unfinished undo, the disks that their owner wanted back may have either UUID.
     if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);

@@ -21,6 +21,7 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 #include "node/types/codec.h"
 #include "node/types/tags.h"
 
@@ -139,7 +140,7 @@ Result<void> InstanceStore::Claim(const InstanceId& id) {
 
 Result<void> InstanceStore::Built(const Instance& instance,
                                   const std::vector<std::string>& sha256_of_disk,
-                                  const Event& event) {
+                                  const NewEvent& event) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     // First, because this takes the locks that prevent the removal of the blobs.
     for (std::size_t i = 0; i < sha256_of_disk.size(); ++i) {
@@ -173,10 +174,7 @@ Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause,
     if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
     if (has_used_disks)
       TRY(session.Execute("UPDATE instances SET power_state = 'off' WHERE uuid = ?", id));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = id.value,
-                                 .type = "audit",
-                                 .message = "instance failed: " + message});
+    return events_.Add(session, {Action::kInstanceFailed, id, {{"error", message}}});
   });
 }
 
@@ -192,17 +190,16 @@ Result<void> InstanceStore::FailWaitingFor(const NodeId& node, const std::string
 }
 
 Result<bool> BeginDeletion(Session& session, EventStore& events, const InstanceId& id,
-                           std::string message) {
+                           Action action, nlohmann::json extra) {
   if (!TRY(ChangeState(session, id, Transition::kBeginDeletion, RequestScope::Id()))) return false;
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
-  TRY(events.Add(session,
-                 {.object_type = "instance", .object = id.value, .message = std::move(message)}));
+  TRY(events.Add(session, {action, id, std::move(extra)}));
   return true;
 }
 
 Result<void> InstanceStore::RequestDelete(const InstanceId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    if (TRY(BeginDeletion(session, events_, id, "instance deletion requested"))) return {};
+    if (TRY(BeginDeletion(session, events_, id, Action::kInstanceDeletionRequested))) return {};
     const auto rows = TRY(session.Query("SELECT state FROM instances WHERE uuid = ?", id));
     if (rows.empty() || rows[0].Text(0) == "deleted") {
       return sf::Fail(Code::kNotFound, "instance {} not found", id);
@@ -221,10 +218,9 @@ Result<bool> InstanceStore::DeleteIfDue(const InstanceId& id, bool on_its_node) 
     if (due.empty()) return false;
     const bool restored = due[0].Integer(0) != 0;
     if (restored ? !on_its_node : !due[0].Text(1).empty()) return false;
-    if (!TRY(BeginDeletion(session, events_, id, "instance deleted because its time is over")))
-      return false;
+    if (!TRY(BeginDeletion(session, events_, id, Action::kInstanceExpired))) return false;
     if (restored) {
-      TRY(EndInstance(session, events_, id, "its deadline was restored, so its disks are kept"));
+      TRY(EndInstance(session, events_, id, Action::kInstanceAbandoned));
     } else if (const bool is_leased = due[0].Integer(2) > 0; !is_leased) {
       TRY(session.Execute("UPDATE instances SET keeps_disks = TRUE WHERE uuid = ?", id));
     }
@@ -253,11 +249,10 @@ Result<void> InstanceStore::DeleteAfter(const InstanceId& id, std::int64_t secon
         " version = version + 1 WHERE uuid = ? AND state NOT IN ('delete-wait', 'deleted')",
         seconds, seconds, id));
     if (changed == 0) return sf::Fail(Code::kNotReady, "instance {} is being deleted", id);
-    return events_.Add(session,
-                       {.object_type = "instance",
-                        .object = id.value,
-                        .message = seconds == 0 ? "instance stays until somebody deletes it"
-                                                : fmt::format("instance stays for {} s", seconds)});
+    return events_.Add(
+        session, {seconds == 0 ? Action::kInstanceDeadlineRemoved : Action::kInstanceDeadlineSet,
+                  id,
+                  {{"seconds", seconds}}});
   });
 }
 
@@ -322,12 +317,12 @@ Result<bool> InstanceStore::EndLease(const InstanceId& id, std::int64_t lease) {
     const auto due = TRY(session.Query(
         "SELECT 1 FROM instances WHERE uuid = ? AND lease = ? FOR UPDATE", id, lease));
     if (due.empty()) return false;
-    return BeginDeletion(session, events_, id, "instance deleted because nobody renewed its lease");
+    return BeginDeletion(session, events_, id, Action::kInstanceLeaseExpired);
   });
 }
 
-Result<void> EndInstance(Session& session, EventStore& events, const InstanceId& id,
-                         std::string message) {
+Result<void> EndInstance(Session& session, EventStore& events, const InstanceId& id, Action action,
+                         nlohmann::json extra) {
   if (!TRY(ChangeState(session, id, Transition::kEnd))) {
     return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
   }
@@ -335,13 +330,12 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
   TRY(NoteEndInSnapshots(session, id));
   TRY(DeleteInterfaces(session, events, id));
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
-  return events.Add(session,
-                    {.object_type = "instance", .object = id.value, .message = std::move(message)});
+  return events.Add(session, {action, id, std::move(extra)});
 }
 
 Result<void> InstanceStore::Deleted(const InstanceId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(EndInstance(session, events_, id, "instance deleted"));
+    TRY(EndInstance(session, events_, id, Action::kInstanceDeleted));
     // A replaced instance does not end here, so an undo finds its metadata.
     for (const Row& row : TRY(session.Query("SELECT uuid FROM interfaces WHERE instance_uuid = ? "
                                             "AND live IS NULL AND metadata <> '{}'",
@@ -360,7 +354,7 @@ Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::stri
         " WHERE uuid = ? AND state = 'created' AND error_message = ''",
         text, ToString(power), id));
     if (changed == 0) return {};
-    return events_.Add(session, {.object_type = "instance", .object = id.value, .message = text});
+    return events_.Add(session, {Action::kInstanceBlocked, id, {{"reason", text}}});
   });
 }
 
@@ -372,8 +366,7 @@ Result<void> InstanceStore::ReplaceMessage(const Instance& instance, const std::
         " WHERE uuid = ? AND state = ? AND error_message = ? AND error_message <> ?",
         text, instance.uuid, ToString(instance.state), instance.error_message, text));
     if (changed == 0 || text.empty()) return {};
-    return events_.Add(session,
-                       {.object_type = "instance", .object = instance.uuid.value, .message = text});
+    return events_.Add(session, {Action::kInstanceBlocked, instance.uuid, {{"reason", text}}});
   });
 }
 

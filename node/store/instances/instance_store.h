@@ -124,7 +124,7 @@ class InstanceStore {
   Result<void> Claim(const InstanceId& id);
   /// creating -> created. `sha256_of_disk`: the images that its disks are based on.
   Result<void> Built(const Instance& instance, const std::vector<std::string>& sha256_of_disk,
-                     const Event& event);
+                     const NewEvent& event);
   /// -> error, unless it is being deleted. Its owner sees the cause. With `has_used_disks`, it
   /// counts as built, so that its disks stay.
   Result<void> Fail(const InstanceId& id, const std::string& cause, bool has_used_disks = false);
@@ -198,7 +198,7 @@ class InstanceStore {
                                const CreateOptions& options);
   /// `refused`: only this node cannot take it, so another may.
   Result<Instance> CreateOn(const Instance& wanted, const CreateOptions& options,
-                            const Event& placed, bool& refused);
+                            const NewEvent& placed, bool& refused);
   /// Checks that the node has capacity for `needs`, and locks it until the transaction ends. A node
   /// that is drained or down refuses, unless the instance has its place there already.
   Result<void> ClaimCapacity(Session& session, const NodeId& node, const Capacity& needs,
@@ -220,11 +220,11 @@ Result<std::vector<Instance>> SelectInstances(Session& session, const InstanceFi
 
 /// -> delete-wait. False if it is being deleted, or does not exist.
 Result<bool> BeginDeletion(Session& session, EventStore& events, const InstanceId& id,
-                           std::string message);
+                           Action action, nlohmann::json extra = nlohmann::json::object());
 
 /// delete-wait -> deleted. Frees its ports and addresses; the member of a group keeps its
 /// interfaces for the next one. kConflict in any other state.
-Result<void> EndInstance(Session& session, EventStore& events, const InstanceId& id,
-                         std::string message);
+Result<void> EndInstance(Session& session, EventStore& events, const InstanceId& id, Action action,
+                         nlohmann::json extra = nlohmann::json::object());
 
 }  // namespace sf::store

@@ -5,6 +5,7 @@
 #include "node/store/instances/instance_store.h"
 #include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 namespace {
@@ -72,17 +73,15 @@ Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
     if (locked.is_ending) return Fail(Code::kNotReady, "instance {} is being deleted", id);
     if (!wanted && !locked.schedule) return {};
     std::optional<SnapshotSchedule> schedule;
-    std::string message = "snapshot schedule ended";
+    NewEvent event{Action::kScheduleRemoved, id};
     if (wanted) {
       TRY(CheckAllUpgraded(session));
       schedule = WithSettings(locked.schedule.value_or(SnapshotSchedule()), *wanted, locked.now);
-      message =
-          fmt::format("snapshots scheduled every {} s, keeping {}", wanted->every_s, wanted->keep);
+      event = {Action::kScheduleSet, id, {{"every", wanted->every_s}, {"keep", wanted->keep}}};
     }
     if (NameOfSeries(locked.schedule) != NameOfSeries(schedule)) TRY(EndSeries(session, id));
     TRY(WriteSchedule(session, id, schedule));
-    return events_.Add(session,
-                       {.object_type = "instance", .object = id.value, .message = message});
+    return events_.Add(session, event);
   });
 }
 
@@ -96,9 +95,7 @@ Result<void> SnapshotScheduleStore::Skip(const InstanceId& id) {
 Result<void> SnapshotScheduleStore::RecordRefusal(const InstanceId& id, const std::string& why) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(RecordScheduleFailure(session, id, why));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = id.value,
-                                 .message = "scheduled snapshot refused: " + why});
+    return events_.Add(session, {Action::kScheduleRefused, id, {{"error", why}}});
   });
 }
 

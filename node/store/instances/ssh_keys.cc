@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/instances/ssh_keys.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 
@@ -14,10 +15,18 @@ Result<void> RecordRemainingSshKeys(Database& database, EventStore& events,
     if (changed == 0)
       return Fail(Code::kNotReady, "instance {} was modified concurrently; try again",
                   instance.spec.name);
-    return events.Add(session, {.object_type = "instance",
-                                .object = instance.uuid.value,
-                                .message = "SSH key removed from the settings"});
+    return events.Add(session, {Action::kInstanceSshKeyRemoved, instance.uuid});
   });
+}
+
+Result<void> RecordSshKeyOnDisk(Database& database, const InstanceId& lineage,
+                                const std::string& digest) {
+  TRY(database.Execute(
+      "INSERT IGNORE INTO added_ssh_keys (email, digest, lineage, name, data, added_at)"
+      " SELECT email, digest, ?, name, data, added_at FROM added_ssh_keys"
+      " WHERE lineage = '' AND digest = ?",
+      lineage, digest));
+  return {};
 }
 
 }  // namespace sf::store

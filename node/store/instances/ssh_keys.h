@@ -14,4 +14,8 @@ namespace sf::store {
 Result<void> RecordRemainingSshKeys(Database& database, EventStore& events,
                                     const Instance& instance, const std::string& remaining);
 
+/// Records for the guest of `lineage` the key that people have put into settings.
+Result<void> RecordSshKeyOnDisk(Database& database, const InstanceId& lineage,
+                                const std::string& digest);
+
 }  // namespace sf::store

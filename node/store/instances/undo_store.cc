@@ -8,6 +8,7 @@
 #include "node/store/instances/instance_store.h"
 #include "node/store/records.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 
@@ -69,10 +70,7 @@ Result<void> UndoStore::Withdraw(const InstanceId& old, const std::string& reaso
                           " version = version + 1 WHERE uuid = ?",
                           row.Text(0)));
       TRY(events_.Add(session,
-                      {.object_type = "instance",
-                       .object = row.Text(0),
-                       .type = "prune",
-                       .message = "the last rebuild can no longer be undone, because " + reason}));
+                      {Action::kUndoWithdrawn, InstanceId(row.Text(0)), {{"reason", reason}}}));
     }
     return {};
   });

@@ -4,6 +4,7 @@
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/stop_times.h"
+#include "node/types/action.h"
 
 namespace sf::store {
 
@@ -57,10 +58,7 @@ Result<void> InstanceStore::PostponeOverdueStops(const NodeId& node, std::int64_
           session.Execute("UPDATE instances SET stop_at = UNIX_TIMESTAMP(NOW(6)) + ?,"
                           " version = version + 1 WHERE uuid = ?",
                           seconds, row.Text(0)));
-      TRY(events_.Add(
-          session, {.object_type = "instance",
-                    .object = row.Text(0),
-                    .message = "stop time postponed, because the node or the database was down"}));
+      TRY(events_.Add(session, {Action::kStopTimePostponed, InstanceId(row.Text(0))}));
     }
     return {};
   });

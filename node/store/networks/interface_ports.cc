@@ -16,6 +16,7 @@
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/node_store.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -72,14 +73,19 @@ std::string ToText(const std::vector<PublishedPort>& published) {
   return fmt::to_string(fmt::join(words, " "));
 }
 
-std::string PublishedMessage(const PublishedPort& port) {
-  return fmt::format("port {} was published as {}{}{}{:.500}", port.to,
-                     port.is_public ? "the public port " : "", port.port, SuffixOf(port.protocol),
-                     port.from.is_all() ? "" : " for " + SourcesInWords(port.from));
+NewEvent PublishedEvent(const EventObject& owner, const PublishedPort& port) {
+  return {
+      Action::kPortPublished,
+      owner,
+      {{"port", fmt::format("{}{}", port.port, SuffixOf(port.protocol))},
+       {"to", port.to},
+       {"public", port.is_public},
+       {"sources", port.from.is_all() ? "" : fmt::format("{:.500}", SourcesInWords(port.from))}}};
 }
 
-std::string UnpublishedMessage(int port, Protocol protocol) {
-  return fmt::format("port {}{} is published no longer", port, SuffixOf(protocol));
+NewEvent UnpublishedEvent(const EventObject& owner, int port, Protocol protocol) {
+  return {
+      Action::kPortUnpublished, owner, {{"port", fmt::format("{}{}", port, SuffixOf(protocol))}}};
 }
 
 std::vector<PublishedPort> ParsePublished(const std::string& text) {
@@ -101,13 +107,17 @@ std::vector<PublishedPort> ParsePublished(const std::string& text) {
   return published;
 }
 
-std::optional<std::string> ChangeInPlace(std::vector<PublishedPort>& published,
-                                         const PublishedPort& port) {
+std::optional<NewEvent> ChangeInPlace(const EventObject& owner,
+                                      std::vector<PublishedPort>& published,
+                                      const PublishedPort& port) {
   const auto same =
       std::ranges::find_if(published, std::bind_front(&PortSpec::Forwards, SpecOf(port)));
   if (same == published.end()) return std::nullopt;
-  if (std::exchange(*same, port).protocol != port.protocol) return PublishedMessage(port);
-  return fmt::format("sources of port {}: {:.500}", port.port, SourcesInWords(port.from));
+  if (std::exchange(*same, port).protocol != port.protocol) return PublishedEvent(owner, port);
+  return NewEvent{Action::kPortSourcesSet,
+                  owner,
+                  {{"port", std::to_string(port.port)},
+                   {"sources", fmt::format("{:.500}", SourcesInWords(port.from))}}};
 }
 
 Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol) {
@@ -198,15 +208,14 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
     Interface interface = TRY(LockInterface(session, id));
     auto& published = interface.published;
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
-    const auto record = [&](std::string message) -> Result<void> {
+    const auto record = [&](const NewEvent& event) -> Result<void> {
       TRY(SetPublished(session, interface));
-      return events_.Add(session, {.object_type = "instance",
-                                   .object = interface.instance.value,
-                                   .message = std::move(message)});
+      return events_.Add(session, event);
     };
     const PublishedPort port = TRY(wanted.AddedTo(published));
     if (std::ranges::count(published, port) > 0) return {};
-    if (const auto message = ChangeInPlace(published, port)) return record(*message);
+    if (const auto event = ChangeInPlace(interface.instance, published, port))
+      return record(*event);
     // A port becomes public without being closed first.
     if (EraseUnlessPublic(published, port)) TRY(SetPublished(session, interface));
     if (published.size() >= kMaxPorts) {
@@ -225,7 +234,7 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
       TRY(CheckMayBePublic(session, NamespaceId(owner.at(0).Text(0)), port.port));
     }
     published.push_back(port);
-    return record(PublishedMessage(port));
+    return record(PublishedEvent(interface.instance, port));
   });
 }
 
@@ -234,9 +243,7 @@ Result<void> InterfaceStore::Unpublish(const InterfaceId& id, int port, Protocol
     Interface interface = TRY(LockInterface(session, id));
     TRY(ClosePort(interface.published, port, protocol));
     TRY(SetPublished(session, interface));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = interface.instance.value,
-                                 .message = UnpublishedMessage(port, protocol)});
+    return events_.Add(session, UnpublishedEvent(interface.instance, port, protocol));
   });
 }
 

@@ -17,6 +17,7 @@
 #include "node/store/nodes/node_store.h"
 #include "node/store/nodes/upgrade.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -136,19 +137,21 @@ Result<void> SetFloating(Session& session, const InterfaceId& id, const std::str
 /// Changes who may connect to which ports of the floating address that `interface` has.
 Result<void> LimitFloating(Session& session, EventStore& events, const Interface& interface,
                            const AdmittedPorts& open_ports, const Sources& from) {
-  std::vector<std::string> changes;
+  if (open_ports == interface.open_ports && from == interface.floating_from) return {};
   if (open_ports != interface.open_ports) {
-    changes.push_back(fmt::format("open ports of {}: {}", interface.floating,
-                                  open_ports.empty() ? "all" : ToString(open_ports, ", ")));
+    TRY(events.Add(session,
+                   {Action::kFloatingPortsSet,
+                    interface.instance,
+                    {{"address", interface.floating},
+                     {"ports", open_ports.empty() ? "all" : ToString(open_ports, ", ")}}}));
   }
-  if (from != interface.floating_from)
-    changes.push_back(
-        fmt::format("sources of {}: {:.500}", interface.floating, SourcesInWords(from)));
-  if (changes.empty()) return {};
-  TRY(SetFloating(session, interface.uuid, interface.floating, open_ports, from));
-  return events.Add(session, {.object_type = "instance",
-                              .object = interface.instance.value,
-                              .message = fmt::to_string(fmt::join(changes, "; "))});
+  if (from != interface.floating_from) {
+    TRY(events.Add(session, {Action::kFloatingSourcesSet,
+                             interface.instance,
+                             {{"address", interface.floating},
+                              {"sources", fmt::format("{:.500}", SourcesInWords(from))}}}));
+  }
+  return SetFloating(session, interface.uuid, interface.floating, open_ports, from);
 }
 
 }  // namespace
@@ -322,9 +325,7 @@ Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec&
     }
     made.state = "initial";
     TRY(session.Execute("UPDATE interfaces SET state = ? WHERE uuid = ?", made.state, made.uuid));
-    TRY(events_.Add(session, {.object_type = "instance",
-                              .object = id.value,
-                              .message = fmt::format("interface {} added", made.uuid)}));
+    TRY(events_.Add(session, {Action::kInterfaceAdded, id, {{"interface", made.uuid.value}}}));
     return made;
   });
 }
@@ -336,12 +337,10 @@ Result<void> InterfaceStore::Plugged(const Interface& interface, const std::stri
                         " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND state = 'initial'",
                         error.empty() ? "created" : "error", interface.uuid));
     if (changed == 0) return {};
-    return events_.Add(
-        session,
-        {.object_type = "instance",
-         .object = interface.instance.value,
-         .message = error.empty() ? fmt::format("interface {} plugged in", interface.uuid)
-                                  : fmt::format("interface {}: {}", interface.uuid, error)});
+    return events_.Add(session,
+                       {error.empty() ? Action::kInterfacePlugged : Action::kInterfaceFailed,
+                        interface.instance,
+                        {{"interface", interface.uuid.value}, {"error", error}}});
   });
 }
 
@@ -365,9 +364,9 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
     const std::string address = TRY(TakeFloatingAddress(session, id.value, {}, preferred));
     TRY(SetFloating(session, id, address, open_ports.value_or(AdmittedPorts()),
                     from.value_or(Sources::All())));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = interface.instance.value,
-                                 .message = fmt::format("interface {} floats as {}", id, address)});
+    return events_.Add(session, {Action::kFloatingAdded,
+                                 interface.instance,
+                                 {{"interface", id.value}, {"address", address}}});
   });
 }
 
@@ -378,10 +377,9 @@ Result<void> InterfaceStore::Defloat(const InterfaceId& id) {
     TRY(session.Execute("DELETE FROM addresses WHERE owner_uuid = ? AND network_uuid = ?", id,
                         kFloatingNetwork));
     TRY(SetFloating(session, id, ""));
-    return events_.Add(session, {.object_type = "instance",
-                                 .object = interface.instance.value,
-                                 .message = fmt::format("interface {} no longer floats as {}", id,
-                                                        interface.floating)});
+    return events_.Add(session, {Action::kFloatingRemoved,
+                                 interface.instance,
+                                 {{"interface", id.value}, {"address", interface.floating}}});
   });
 }
 

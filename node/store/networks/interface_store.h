@@ -79,13 +79,13 @@ Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& 
 /// "=". In rows of 0.6.0 with a "|", only the column `published_from` has the sources.
 std::string ToText(const std::vector<PublishedPort>& published);
 std::vector<PublishedPort> ParsePublished(const std::string& text);
-/// The texts of the events.
-std::string PublishedMessage(const PublishedPort& port);
-std::string UnpublishedMessage(int port, Protocol protocol);
+NewEvent PublishedEvent(const EventObject& owner, const PublishedPort& port);
+NewEvent UnpublishedEvent(const EventObject& owner, int port, Protocol protocol);
 
-/// If a port of `published` forwards like `port`, replaces it, and returns the text of the event.
-std::optional<std::string> ChangeInPlace(std::vector<PublishedPort>& published,
-                                         const PublishedPort& port);
+/// If a port of `published` forwards like `port`, replaces it, and returns the event for `owner`.
+std::optional<NewEvent> ChangeInPlace(const EventObject& owner,
+                                      std::vector<PublishedPort>& published,
+                                      const PublishedPort& port);
 /// Closes `protocol` of `port` in `published`. kNotFound if it is not open.
 Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol);
 /// Call it before `published` is stored, because 0.6.0 would misread a protocol.

@@ -15,6 +15,7 @@
 #include "node/store/metadata.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -150,13 +151,12 @@ Result<bool> HasInterfaces(Session& session, const NetworkId& id) {
 }
 
 Result<void> SetState(Session& session, EventStore& events, const NetworkId& id, NetworkState state,
-                      std::string message) {
+                      Action action) {
   TRY(
       session.Execute("UPDATE networks SET state = ?, version = version + 1,"
                       " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
                       std::string(ToString(state)), id));
-  return events.Add(session,
-                    {.object_type = "network", .object = id.value, .message = std::move(message)});
+  return events.Add(session, {action, id});
 }
 
 Result<void> DeleteDnsRecords(Session& session, const NetworkId& id) {
@@ -168,7 +168,7 @@ Result<void> MarkDeleted(Session& session, EventStore& events, const NetworkId& 
   TRY(DeleteDnsRecords(session, id));
   TRY(DropLargeMetadata(session, kNetworkMetadata, id.value));
   TRY(session.Execute("DELETE FROM addresses WHERE owner_uuid = ?", id));
-  return SetState(session, events, id, NetworkState::kDeleted, "network deleted");
+  return SetState(session, events, id, NetworkState::kDeleted, Action::kNetworkDeleted);
 }
 
 /// Reads the DNS records of those networks that have DNS: most networks have none.
@@ -204,11 +204,10 @@ Result<void> LockDns(Session& session, const NetworkId& id) {
   return Fail(Code::kNotReady, "network {} is {}", id, ToString(network.state));
 }
 
-Result<void> NoteChange(Session& session, EventStore& events, const NetworkId& id,
-                        std::string message) {
+Result<void> NoteChange(Session& session, EventStore& events, const NetworkId& id, Action action,
+                        nlohmann::json extra = nlohmann::json::object()) {
   TRY(session.Execute("UPDATE networks SET version = version + 1 WHERE uuid = ?", id));
-  return events.Add(session,
-                    {.object_type = "network", .object = id.value, .message = std::move(message)});
+  return events.Add(session, {action, id, std::move(extra)});
 }
 
 }  // namespace
@@ -263,10 +262,7 @@ Result<Network> NetworkStore::Create(const Network& wanted, NetworkOrigin origin
       TRY(CheckReachHolds(session, made.name_space));
     }
     if (made.netblock6) made.netblock6 = TRY(AssignNetblock6(session, made));
-    TRY(events_.Add(session, {.object_type = "network",
-                              .object = made.uuid.value,
-                              .message = "network created",
-                              .extra = {{"vxid", made.vni}}}));
+    TRY(events_.Add(session, {Action::kNetworkCreated, made.uuid, {{"vxid", made.vni}}}));
     made.version = 1;
     std::istringstream bound(
         TRY(session.Query("SELECT reach FROM namespaces WHERE name = ?", made.name_space))
@@ -309,7 +305,7 @@ Result<void> NetworkStore::Delete(const NetworkId& id, bool wait) {
     if (!wait) return Fail(Code::kConflict, "network {} is in use", id);
     if (network.state == NetworkState::kDeleteWait) return {};
     return SetState(session, events_, id, NetworkState::kDeleteWait,
-                    "network deletion waits for its last interface");
+                    Action::kNetworkDeletionRequested);
   });
 }
 
@@ -317,7 +313,8 @@ Result<void> NetworkStore::Undelete(const NetworkId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const LockedNetwork network = TRY(LockNetwork(session, id));
     if (network.state != NetworkState::kDeleteWait) return {};
-    return SetState(session, events_, id, NetworkState::kCreated, "network deletion taken back");
+    return SetState(session, events_, id, NetworkState::kCreated,
+                    Action::kNetworkDeletionCancelled);
   });
 }
 
@@ -325,7 +322,7 @@ Result<void> NetworkStore::ProvideDns(const NetworkId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockNetwork(session, id));
     TRY(session.Execute("UPDATE networks SET provide_dns = TRUE WHERE uuid = ?", id));
-    return NoteChange(session, events_, id, "DNS switched on");
+    return NoteChange(session, events_, id, Action::kDnsEnabled);
   });
 }
 
@@ -344,10 +341,10 @@ Result<void> NetworkStore::SetLan(const NetworkId& id, const Lan& lan) {
                           ToString(range), outside[0].Text(0)));
     }
     TRY(WriteLan(session, id, lan));
-    return NoteChange(
-        session, events_, id,
-        fmt::format("range set to {}, router to {}, name server to {}", ToString(lan.range),
-                    ToString(lan.router), ToString(lan.dns_server)));
+    return NoteChange(session, events_, id, Action::kNetworkLanSet,
+                      {{"range", ToString(lan.range)},
+                       {"router", ToString(lan.router)},
+                       {"dns_server", ToString(lan.dns_server)}});
   });
 }
 
@@ -358,7 +355,8 @@ Result<void> NetworkStore::SetReach(const NetworkId& id, const Reach& reach) {
         "UPDATE networks SET reach = ?, initial_reach = NULL, provide_dns = provide_dns OR ?"
         " WHERE uuid = ?",
         fmt::format("{}", fmt::join(reach, " ")), !reach.empty(), id));
-    return NoteChange(session, events_, id, "reach set: " + ReachView(reach).dump());
+    return NoteChange(session, events_, id, Action::kReachSet,
+                      {{"reach", ReachView(reach).dump()}});
   });
 }
 
@@ -407,9 +405,7 @@ Result<std::string> NetworkStore::Route(const NetworkId& id) {
         session.Execute("UPDATE networks SET routed = TRIM(CONCAT(routed, ' ', ?)),"
                         " version = version + 1 WHERE uuid = ?",
                         address, id));
-    TRY(events_.Add(session, {.object_type = "network",
-                              .object = id.value,
-                              .message = fmt::format("{} is routed to it", address)}));
+    TRY(events_.Add(session, {Action::kRouteAdded, id, {{"address", address}}}));
     return address;
   });
 }
@@ -436,9 +432,7 @@ Result<void> NetworkStore::Unroute(const NetworkId& id, IpAddress address) {
         "UPDATE networks SET routed = TRIM(REPLACE(CONCAT(' ', routed, ' '), CONCAT(' ', ?, ' '),"
         " ' ')), version = version + 1 WHERE uuid = ?",
         text, id));
-    return events_.Add(session, {.object_type = "network",
-                                 .object = id.value,
-                                 .message = fmt::format("{} is routed to it no longer", text)});
+    return events_.Add(session, {Action::kRouteRemoved, id, {{"address", text}}});
   });
 }
 
@@ -456,8 +450,8 @@ Result<void> NetworkStore::SetDnsRecord(const NetworkId& id, const DnsRecord& re
         session.Execute("INSERT INTO dns_records (network_uuid, name, address) VALUES (?, ?, ?)"
                         " ON DUPLICATE KEY UPDATE address = ?",
                         id, record.name, address, address));
-    return NoteChange(session, events_, id,
-                      fmt::format("DNS record {} set to {}", record.name, address));
+    return NoteChange(session, events_, id, Action::kDnsRecordSet,
+                      {{"name", record.name}, {"address", address}});
   });
 }
 
@@ -467,7 +461,7 @@ Result<void> NetworkStore::DeleteDnsRecord(const NetworkId& id, const std::strin
     const auto deleted = TRY(
         session.Execute("DELETE FROM dns_records WHERE network_uuid = ? AND name = ?", id, name));
     if (deleted == 0) return {};
-    return NoteChange(session, events_, id, fmt::format("DNS record {} deleted", name));
+    return NoteChange(session, events_, id, Action::kDnsRecordDeleted, {{"name", name}});
   });
 }
 

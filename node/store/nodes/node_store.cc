@@ -14,6 +14,7 @@
 #include "node/store/schema.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -101,15 +102,6 @@ Result<void> Report(auto& database, const NodeRecord& node) {
   return {};
 }
 
-Result<void> AddEvent(Session& session, EventStore& events, const NodeId& node, std::string message,
-                      json extra = json::object()) {
-  return events.Add(session, {.object_type = "node",
-                              .object = node.value,
-                              .type = "status",
-                              .message = std::move(message),
-                              .extra = std::move(extra)});
-}
-
 Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& node) {
   // Locked, so that meanwhile no instance is placed there and the node does not come back.
   const auto rows = TRY(
@@ -135,8 +127,8 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
       node));
   for (const Row& row : instances) {
     TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kBeginDeletion));
-    TRY(EndInstance(session, events, InstanceId(row.Text(0)),
-                    fmt::format("instance deleted with node {}", node)));
+    TRY(EndInstance(session, events, InstanceId(row.Text(0)), Action::kInstanceDeleted,
+                    {{"node", node.value}}));
   }
   TRY(
       session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
@@ -153,7 +145,7 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
       session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
                       " version = version + 1 WHERE name = ?",
                       node));
-  return AddEvent(session, events, node, "node deleted", {{"instances", instances.size()}});
+  return events.Add(session, {Action::kNodeDeleted, node, {{"instances", instances.size()}}});
 }
 
 }  // namespace
@@ -176,8 +168,8 @@ Result<void> NodeStore::Register(const NodeRecord& node, const std::string& stor
         "VALUES(pid)",
         node.name, node.ip, node.fqdn, node.zone, node.release, node.gossip_port, ::getpid()));
     TRY(Report(session, node));
-    return AddEvent(session, events_, node.name, "node started",
-                    {{"release", node.release}, {"ip", node.ip}});
+    return events_.Add(
+        session, {Action::kNodeStarted, node.name, {{"release", node.release}, {"ip", node.ip}}});
   });
 }
 
@@ -199,7 +191,8 @@ Result<void> NodeStore::SetState(const NodeId& node, std::string_view state) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(session.Execute("UPDATE nodes SET state = ? WHERE name = ? AND state <> 'deleted'", state,
                         node));
-    return AddEvent(session, events_, node, fmt::format("node {}", state));
+    return events_.Add(session,
+                       {state == "stopping" ? Action::kNodeStopping : Action::kNodeStopped, node});
   });
 }
 
@@ -211,7 +204,7 @@ Result<void> NodeStore::SetDrained(const NodeId& node, bool drained) {
     if ((before.front().Integer(0) != 0) == drained) return {};
     TRY(session.Execute("UPDATE nodes SET drained = ? WHERE name = ?", drained ? 1 : 0, node));
     if (drained) TRY(AskToVerifyFilesOf(session, node, /*recent=*/{}));
-    return AddEvent(session, events_, node, drained ? "node drained" : "node undrained");
+    return events_.Add(session, {drained ? Action::kNodeDrained : Action::kNodeUndrained, node});
   });
 }
 
@@ -263,9 +256,8 @@ Result<std::int64_t> NodeStore::DeclareLost(const NodeId& node, double silence_s
                           node));
     for (const Row& row : instances) {
       TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kLose, message));
-      TRY(events_.Add(session, {.object_type = "instance",
-                                .object = row.Text(0),
-                                .message = "instance failed: " + message}));
+      TRY(events_.Add(session,
+                      {Action::kInstanceFailed, InstanceId(row.Text(0)), {{"error", message}}}));
     }
     // Another member takes their place, which need not wait for the node.
     const auto leaving = TRY(session.Query(
@@ -273,11 +265,14 @@ Result<std::int64_t> NodeStore::DeclareLost(const NodeId& node, double silence_s
         " FOR UPDATE",
         node));
     for (const Row& row : leaving) {
-      TRY(EndInstance(session, events_, InstanceId(row.Text(0)), "instance deleted: " + message));
+      TRY(EndInstance(session, events_, InstanceId(row.Text(0)), Action::kInstanceDeleted,
+                      {{"reason", message}}));
       TRY(AddTombstone(session, row.Text(0)));
     }
     const auto count = static_cast<std::int64_t>(instances.size());
-    if (count > 0) TRY(AddEvent(session, events_, node, message, {{"instances", count}}));
+    if (count > 0)
+      TRY(events_.Add(session,
+                      {Action::kNodeLost, node, {{"reason", message}, {"instances", count}}}));
     return count;
   });
 }
@@ -289,7 +284,7 @@ Result<void> NodeStore::RecordStop(const NodeId& node, double silence_s) {
                             " AND state IN ('created', 'stopping')"
                             " AND heartbeat < UNIX_TIMESTAMP(NOW(6)) - ?",
                             node, silence_s));
-    return changed == 0 ? Result<void>() : AddEvent(session, events_, node, "node stopped");
+    return changed == 0 ? Result<void>() : events_.Add(session, {Action::kNodeStopped, node});
   });
 }
 
@@ -298,8 +293,7 @@ Result<void> NodeStore::TakeBack(const InstanceId& id) {
     if (!TRY(ChangeState(session, id, Transition::kTakeBack))) {
       return Fail(Code::kConflict, "instance {} is not lost", id);
     }
-    return events_.Add(
-        session, {.object_type = "instance", .object = id.value, .message = "its node is back"});
+    return events_.Add(session, {Action::kInstanceRecovered, id});
   });
 }
 

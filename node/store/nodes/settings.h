@@ -16,7 +16,7 @@ struct CachedSettings {
   std::string key_ring, rotation;
   std::string database_hosts, database_clients, database_authority;
   std::string mesh_encryption, public_ports, default_reach;
-  std::string saved_at, backup_schedule, notifications;
+  std::string saved_at, backup_schedule, notifications, sso;
   std::string expiry_pause, held_addresses;
 
   bool operator==(const CachedSettings&) const = default;
@@ -76,6 +76,9 @@ inline constexpr auto kSettings = [] {
       // the heartbeat of the real cluster.
       {"backup_schedule", Saved(&C::backup_schedule), kClusterOrBackup, kKept},
       {"notifications", Saved(&C::notifications), kClusterOrBackup, kDropped},
+
+      // A restore must not bring back a provider that was replaced or turned off.
+      {"sso", Saved(&C::sso), kClusterOrBackup, kKept},
 
       // A restore must not undo a rotation. After a recovery, the first node makes new secrets.
       {"gossip_keys", Cached(&C::key_ring), kClusterOrBackup, kDropped},

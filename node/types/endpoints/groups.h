@@ -29,10 +29,14 @@ inline constexpr Endpoint<GroupCreate, GroupView> kCreateGroup = {
      .summary = "Create a group. The cluster creates its instances, and replaces those that fail "
                 "or disappear, with fresh disks.",
      .is_scoped = true,
-     .errors = {409}}};
+     .errors = {409},
+     .can_wait = true}};
 
-inline constexpr Endpoint<Scope, GroupView> kGetGroup = {
-    {.id = "getGroup", .method = kGet, .path = "/groups/{ref}", .summary = "Get a group"}};
+inline constexpr Endpoint<Scope, GroupView> kGetGroup = {{.id = "getGroup",
+                                                          .method = kGet,
+                                                          .path = "/groups/{ref}",
+                                                          .summary = "Get a group",
+                                                          .can_wait = true}};
 
 inline constexpr Endpoint<GroupChange, GroupView> kChangeGroup = {
     {.id = "changeGroup",
@@ -41,7 +45,8 @@ inline constexpr Endpoint<GroupChange, GroupView> kChangeGroup = {
      .summary =
          "Update a group. Omitted fields are unchanged, and null removes a field of `instance`. "
          "Instances are replaced one at a time, each after the previous one is ready.",
-     .errors = {409}}};
+     .errors = {409},
+     .can_wait = true}};
 
 inline constexpr Endpoint<GroupUpdate, ChangeView> kUpdateGroup = {
     {.id = "updateGroup",
@@ -62,14 +67,16 @@ inline constexpr Endpoint<Empty, GroupView> kRollGroup = {
     {.id = "rollGroup",
      .method = kPost,
      .path = "/groups/{ref}/roll",
-     .summary = "Replace all instances one at a time, with fresh disks and the newest images"}};
+     .summary = "Replace all instances one at a time, with fresh disks and the newest images",
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, GroupView> kUndoGroupChange = {
     {.id = "undoGroupChange",
      .method = kPost,
      .path = "/groups/{ref}/undo",
      .summary = "Roll back to the last `instance` with which the group was complete",
-     .errors = {409}}};
+     .errors = {409},
+     .can_wait = true}};
 
 inline constexpr Endpoint<TakeRequest, InstanceView> kTakeMember = {
     {.id = "takeMember",

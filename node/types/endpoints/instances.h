@@ -102,7 +102,8 @@ inline constexpr Endpoint<InstanceRebuild, InstanceView> kRebuildInstance = {
      .summary = "Replace an instance with one that has fresh disks and a new UUID, but the same "
                 "name and interfaces. Images and capacity are checked first: 406 while an image is "
                 "being fetched or inspected.",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, std::vector<InterfaceView>> kListInstanceInterfaces = {
     {.id = "listInstanceInterfaces",
@@ -225,8 +226,10 @@ inline constexpr Endpoint<Empty, void> kPowerOffInstance = {
     {.id = "powerOffInstance",
      .method = kPost,
      .path = "/instances/{ref}/poweroff",
-     .summary = "Power off the instance without shutting down its operating system",
+     .summary = "Power off the instance without shutting down its operating system. With wait, the "
+                "response is the instance.",
      .errors = {406, 409},
+     .can_wait = true,
      .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kShutDownInstance = {
@@ -235,8 +238,9 @@ inline constexpr Endpoint<Empty, void> kShutDownInstance = {
      .path = "/instances/{ref}/poweroffsoft",
      .summary = "Ask the operating system to shut down. power_state becomes off when it has done "
                 "so. The node repeats the request every 10 s, for at most five minutes or until "
-                "the next power request.",
+                "the next power request. With wait, the response is the instance.",
      .errors = {406, 409},
+     .can_wait = true,
      .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kPowerOnInstance = {

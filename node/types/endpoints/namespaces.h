@@ -179,8 +179,9 @@ inline constexpr Endpoint<InvitationRequest, InvitationView> kInvite = {
     {.id = "invite",
      .method = kPost,
      .path = "/auth/namespaces/{name}/invitations",
-     .summary = "Generate a random key. For an administrator or a parent, this also creates a "
-                "missing namespace with its quota. If a step fails, nothing is created.",
+     .summary =
+         "Generate a random key, or invite a person. For an administrator or a parent, this also "
+         "creates a missing namespace with its quota. If a step fails, nothing is created.",
      .errors = {403, 409, 507}}};
 
 inline constexpr Endpoint<TrustRequest, NamespaceView> kAddTrust = {

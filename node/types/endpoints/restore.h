@@ -13,7 +13,8 @@ inline constexpr Endpoint<Empty, std::vector<NamedSnapshotView>> kListNamedSnaps
     {.id = "listNamedSnapshots",
      .method = kGet,
      .path = "/instances/{ref}/named-snapshots",
-     .summary = "List the named snapshots of an instance across all its rebuilds, oldest first"}};
+     .summary = "List the named snapshots of an instance across all its rebuilds, oldest first",
+     .can_wait = true}};
 
 inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnapshot = {
     {.id = "takeNamedSnapshot",
@@ -21,7 +22,8 @@ inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnap
      .path = "/instances/{ref}/named-snapshots",
      .summary = "Take a snapshot of all disks and the UEFI variables, and of the TPM if the "
                 "instance is powered off. It is kept until it is deleted.",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, SnapshotDeletionView> kDeleteNamedSnapshot = {
     {.id = "deleteNamedSnapshot",
@@ -50,7 +52,8 @@ inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
      .path = "/instances/{ref}/restore",
      .summary = "Replace an instance with one that has the disks of a named snapshot and a new "
                 "UUID. 406 while the snapshot is in progress.",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<NamedSnapshotQuery, std::vector<NamedSnapshotView>> kFindNamedSnapshots =
     {{.id = "findNamedSnapshots",
@@ -67,7 +70,8 @@ inline constexpr Endpoint<SnapshotRestore, InstanceView> kRestoreSnapshot = {
      .path = "/named-snapshots/{uuid}/restore",
      .summary = "Restore the guest from the snapshot with this artifact_uuid, even if the guest "
                 "was deleted. Warnings list what is not restored.",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneSnapshot = {
     {.id = "cloneSnapshot",
@@ -84,6 +88,7 @@ inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
      .path = "/instances/{ref}/undo",
      .summary = "Replace an instance with one that has the disks and settings from before its last "
                 "replacement, and a new UUID. A second request undoes the first.",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 }  // namespace sf::endpoints

@@ -79,7 +79,8 @@ inline constexpr Endpoint<AllEventsQuery, std::vector<EventView>> kListEvents = 
      .summary = "List the events of a namespace, or of the whole cluster for administrators, "
                 "newest first. Events outlive their objects.",
      .is_scoped = true,
-     .errors = {404}}};
+     .errors = {404},
+     .can_wait = true}};
 
 inline constexpr Endpoint<Scope, StatusView> kGetStatus = {
     {.id = "getStatus",

@@ -4,7 +4,7 @@ not know fails the test, so that its author decides who may call it."""
 
 import re
 
-from access.test_rights import ADMIN, CONTROL, OF_PARENTS, PUBLIC, EveryRoute
+from access.test_rights import ADMIN, CONTENTS, CONTROL, OF_PARENTS, PUBLIC, EveryRoute
 from support.client import Answer, Client
 from support.openapi import Route
 
@@ -226,7 +226,7 @@ class FamilyRights(EveryRoute):
             with self.subTest(f"{route.method} {route.path}"):
                 answer = self.ask_in(reader, "net.ann", route, path) if route[:2] in SCOPED else self.ask(
                     reader, route, path)
-                if route.method != "GET" or route[:2] in CONTROL:
+                if route.method != "GET" or route[:2] in CONTROL | CONTENTS:
                     self.assertIn("is read-only", self.refusal(403, answer))
                 else:
                     self.assertNotIn(answer.status, (401, 403, 404, 500), answer)

@@ -10,18 +10,19 @@ import re
 import time
 import unittest
 import uuid
+from unittest.mock import ANY
 
 from support import disk_images
 from support.client import Client
-from support.cluster import cluster, wait_for
-from support.openapi import Description, fill, one_of_everything
+from support.cluster import cluster, slow, wait_for
+from support.openapi import SUM_OF_EVENTS, Description, fill, one_of_everything
 from access.test_auth import decode, encode, signed
 from support.three_nodes import ThreeNodes
 
 PUBLIC = {("GET", "/livez"), ("GET", "/readyz"), ("GET", "/healthz"), ("GET", "/authority"),
           ("GET", "/"), ("GET", "/ui"), ("GET", "/ui/{file}"), ("GET", "/ui/lib/{path}"), ("GET", "/metrics"),
           ("GET", "/openapi.json"), ("POST", "/auth"), ("POST", "/join"), ("GET", "/streams/{ticket}"),
-          ("GET", "/client/sf")}
+          ("GET", "/client/sf"), ("GET", "/auth/sso"), ("POST", "/auth/sso/login")}
 # Routes for system, and for a namespace with a budget: see test_family_rights.py.
 OF_PARENTS = {("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"),
               ("PUT", "/auth/namespaces/{name}/limits")}
@@ -30,6 +31,7 @@ ADMIN = OF_PARENTS | {
     ("GET", "/blobs"), ("PUT", "/auth/namespaces/{name}/budget"), ("PUT", "/auth/namespaces/{name}/reach"),
     ("PUT", "/auth/namespaces/{name}/public-ports"), ("PUT", "/auth/namespaces/{name}/stop-after"),
     ("GET", "/auth/default-reach"), ("PUT", "/auth/default-reach"),
+    ("PUT", "/auth/sso"), ("DELETE", "/auth/sso"), ("DELETE", "/auth/sso/users/{email}"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),
@@ -39,11 +41,16 @@ ADMIN = OF_PARENTS | {
 }
 # GETs that change something, or let their caller control an instance.
 CONTROL = {("GET", f"/instances/{{ref}}/{part}") for part in ("vdiconsolehelper", "screenshot")}
+# GETs that return nothing but contents. Together with those above, they refuse a read-only key.
+CONTENTS = {("GET", "/instances/{ref}/consoledata"), ("GET", "/blobs/{uuid}/data"),
+            ("GET", "/instances/{ref}/agentoperations"), ("GET", "/agentoperations/{uuid}")}
 # Routes that do not name an object with an owner.
 OF_NOBODY = {("GET", "/blob_checksums/sha512/{digest}"), ("GET", "/ui/{file}"), ("GET", "/ui/lib/{path}"),
              ("GET", "/metrics/instances"), ("GET", "/streams/{ticket}")}
 # Nodes without a certificate authority answer 404: see test_tls.py.
 OF_TLS = {("GET", "/admin/cacert")}
+# Only a cluster with a provider has people: see test_people.py.
+OF_SSO = {("DELETE", "/auth/sso/users/{email}")}
 # The name is looked up in the caller's own namespace.
 OF_THE_CALLER = {"/label/{name}", "/artifacts/upload/{name}", "/images/{name}"}
 # Trust gives access to these: the namespace itself and its artifacts.
@@ -93,10 +100,10 @@ class EveryRoute(ThreeNodes):
                 "instance_groups WHERE completed = ''")))
         wait_for(lambda: not under_way(), 60, "the work that earlier calls have asked for has ended", under_way)
         # The last use of a key, which is in grants, is recorded later.
-        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants")
+        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants", "events")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
-        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}")
+        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}; {SUM_OF_EVENTS}")
 
     def better(self, route):
         """Replaces values in examples that do not exist in this cluster."""
@@ -113,6 +120,7 @@ class EveryRoute(ThreeNodes):
             ("POST", "/named-snapshots/{uuid}/restore"): {"cpus": 1024},
             ("POST", "/named-snapshots/{uuid}/clone"): {"cpus": 1024},
             ("PUT", "/auth/namespaces/{name}/budget"): dict.fromkeys(("cpus", "memory", "disk", "namespaces")),
+            ("PUT", "/auth/sso"): {"issuer": "nowhere"},  # The node must not contact the issuer of the example.
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {
                 "network": {"network_uuid": self.objects["/networks/{ref}"]}},
@@ -128,6 +136,34 @@ class EveryRoute(ThreeNodes):
             ("POST", "/label/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]},
             ("POST", "/label/{namespace}/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]}
         }.get(route[:2], {})
+
+    def refuse(self, client, route, path):
+        """Calls a route of another namespace's object, which must look like a missing object."""
+        answer = self.ask(client, route, path)
+        with self.subTest(f"{client.namespace}: {route.method} {route.path}"):
+            if route[:2] in ADMIN:
+                self.assertEqual(401, answer.status, answer)
+            elif "{" in route.path and route[:2] not in OF_NOBODY:
+                self.assertEqual(404, answer.status, answer)
+                self.assertIn("not found", answer.error)
+
+    def walk(self, client, mine):
+        """Calls every route with its own example. The answer must be allowed, and as described."""
+        for route, path in self.routes():
+            with self.subTest(f"{client.namespace}: {route.method} {route.path}"):
+                if route[:2] in (("POST", "/auth"), ("POST", "/auth/sso/login")):
+                    continue
+                answer = self.ask(client, route, path, **self.better(route))
+                if route[:2] in ADMIN and not mine:
+                    self.assertEqual(401, answer.status, answer)
+                    continue
+                if answer.status == 404 and mine and (
+                        route.path in OF_THE_CALLER or route[:2] in OF_TLS | OF_SSO):
+                    continue
+                self.assertNotIn(answer.status, (401, 404, 405, 500), answer)
+                self.assertIn(str(answer.status), route.operation["responses"])
+                if answer.status == 200:
+                    self.assertEqual("", self.description.wrong_answer(route, answer))
 
 
 class Rights(EveryRoute):
@@ -177,6 +213,8 @@ class Rights(EveryRoute):
                                              headers)
                     if route[:2] == ("POST", "/auth"):
                         self.assertIn(answer.status, (200, 401))  # it needs a key, but no token
+                    elif route[:2] == ("POST", "/auth/sso/login"):
+                        self.assertEqual(409, answer.status, answer)  # there is no provider
                     elif route[:2] == ("POST", "/join"):
                         self.assertEqual(403, answer.status, answer)  # these nodes use plain HTTP
                     elif route[:2] == ("GET", "/streams/{ticket}"):
@@ -190,16 +228,6 @@ class Rights(EveryRoute):
         self.assertEqual(before, self.rows())
 
     # ---- other namespaces ------------------------------------------------------------------------
-
-    def refuse(self, client, route, path):
-        """Calls a route of another namespace's object, which must look like a missing object."""
-        answer = self.ask(client, route, path)
-        with self.subTest(f"{client.namespace}: {route.method} {route.path}"):
-            if route[:2] in ADMIN:
-                self.assertEqual(401, answer.status, answer)
-            elif "{" in route.path and route[:2] not in OF_NOBODY:
-                self.assertEqual(404, answer.status, answer)
-                self.assertIn("not found", answer.error)
 
     def test_to_a_stranger_nothing_is_there(self):
         before = self.rows()
@@ -252,31 +280,90 @@ class Rights(EveryRoute):
             "key_name": name, "key": name, **rights})
         return self.nodes[0].client(owner.namespace, name)
 
-    def forget_downloads(self):
-        """A download is the only read that adds an event."""
-        self.bed.sql(self.database, "DELETE FROM events WHERE message LIKE 'blob % downloaded'")
-
-    def test_a_read_only_key_reads_everything_and_changes_nothing(self):
+    def test_a_read_only_key_reads_state_and_changes_nothing(self):
         for owner in (self.owner, self.admin):
             reader = self.lesser(owner, f"reader-{uuid.uuid4().hex}", read_only=True)
             reader.log_in()
-            self.forget_downloads()
             before = self.rows()
             for route, path in self.routes():
                 if route[:2] in PUBLIC:
                     continue
                 with self.subTest(f"{owner.namespace}: {route.method} {route.path}"):
                     answer = self.ask(reader, route, path)
-                    if route.method != "GET" or route[:2] in CONTROL:
+                    if route.method != "GET" or route[:2] in CONTROL | CONTENTS:
                         self.assertEqual(403, answer.status, answer)
                         self.assertIn("is read-only", answer.error)
                     elif route[:2] in ADMIN and owner is self.owner:
                         self.assertEqual(401, answer.status, answer)
                     else:
                         self.assertNotIn(answer.status, (401, 403, 500), answer)
-            self.forget_downloads()
             self.assertEqual(before, self.rows(), self.bed.sql(
                 self.database, "SELECT object_type, message FROM events ORDER BY id DESC LIMIT 5"))
+
+    def make_things_with(self, secret, user_data):
+        """Returns `objects` for an instance and a group that have the secret wherever a user may put one."""
+        owner, name = self.owner, f"private-{uuid.uuid4().hex[:6]}"
+        image = cluster().images.offer(f"/{self.prefix}/signed?signature={secret}", disk_images.qcow2())
+        instance = owner.create(name, image, user_data=user_data, placed_on=self.nodes[1].name)["uuid"]
+        self.addCleanup(owner.delete, instance)
+        owner.wait(instance, "created")
+        owner.take_named_snapshot(instance, "private")
+        group = owner.call("POST", "/groups", {"name": name, "keep": 0, "instance": {
+            "cpus": 1, "memory": 64, "disk": [{"base": image}], "user_data": user_data}})["uuid"]
+        self.addCleanup(owner.call, "DELETE", f"/groups/{group}")
+        # This guest has no agent and no cloud-init, so the test writes what they would report.
+        self.bed.sql(self.database, f"UPDATE instances SET agent_state = 'ready', boot_state = 'complete',"
+                     f" boot_error = 'cannot run {secret}' WHERE uuid = '{instance}'")
+        operation = owner.call("POST", f"/instances/{instance}/agent/execute", {"command_line": f"echo {secret}"})
+        self.bed.sql(self.database, f"UPDATE events SET message = 'agent operation failed: execute: {secret}'"
+                     f" WHERE object = '{instance}' ORDER BY id LIMIT 1")
+        wait_for(lambda: (owner.show(instance)["login"] or {}).get("error"), 5, "the boot error is shown")
+        artifact, = [one["uuid"] for one in owner.call("GET", "/artifacts") if one["source_url"] == image]
+        return {**self.objects, "/instances/{ref}": instance, "/groups/{ref}": group, "/artifacts/{ref}": artifact,
+                "/agentoperations/{uuid}": operation["uuid"]}
+
+    @slow
+    def test_a_read_only_key_finds_no_contents_on_any_route(self):
+        secret = uuid.uuid4().hex
+        # With this much, a list of instances is sent in parts.
+        user_data = base64.b64encode(f"#!/bin/sh\necho {secret}\n{'#' * 50_000}\n".encode()).decode()
+        self.objects = self.make_things_with(secret, user_data)
+        instance = self.objects["/instances/{ref}"]
+        key = f"reader-{uuid.uuid4().hex}"
+        readers = [self.lesser(owner, key, read_only=True) for owner in (self.owner, self.admin)]
+        readers.append(self.nodes[1].client("team1", key))
+
+        def has_secret(answer):
+            return secret in answer.text or user_data in answer.text
+
+        shown_to_owner = set()
+        for route, path in self.routes():
+            if route.method != "GET" or route[:2] in PUBLIC | CONTROL | {("GET", "/blobs/{uuid}/data")}:
+                continue
+            if has_secret(self.ask(self.owner, route, path)):
+                shown_to_owner.add(route.path)
+            for reader in readers:
+                with self.subTest(f"{reader.namespace}: {route.path}"):
+                    answer = self.ask(reader, route, path)
+                    self.assertFalse(has_secret(answer))
+                    if answer.status == 200:
+                        self.assertEqual("", self.description.wrong_answer(route, answer))
+        self.assertLessEqual({"/instances", "/instances/{ref}", "/instances/{ref}/events", "/groups", "/groups/{ref}",
+                              "/artifacts", "/artifacts/{ref}", "/agentoperations/{uuid}"}, shown_to_owner)
+
+        reader, full = readers[0], self.owner.show(instance)
+        disk, = full["disk_spec"]
+        hidden = {"user_data": None, "login": {**full["login"], "error": None},
+                  "disk_spec": [{**disk, "base": disk["base"].replace(f"signature={secret}", "...")}]}
+        for path in ("/instances", "/instances?all=true"):
+            listed, = [one for one in reader.call("GET", path) if one["uuid"] == instance]
+            self.assertEqual({**full, **hidden, "version": ANY}, listed)
+        for path in ("/images?all=true", f"/instances/{instance}?wait=1"):
+            self.assertEqual([True, False], [has_secret(one.request("GET", path)) for one in (self.owner, reader)])
+        self.assertIsNone(reader.call("GET", f"/groups/{self.objects['/groups/{ref}']}")["instance"]["user_data"])
+        # A browser that has cached the list must not show it after a login with a full key.
+        cached = {"If-None-Match": reader.request("GET", "/instances").headers["ETag"]}
+        self.assertTrue(has_secret(self.owner.request("GET", "/instances", None, cached)))
 
     def test_a_key_that_expires_cannot_make_itself_another_one(self):
         guest = self.lesser(self.owner, f"guest-{uuid.uuid4().hex}", expires_in=3600)
@@ -293,24 +380,6 @@ class Rights(EveryRoute):
         visitor.refused(403, "DELETE", "/auth/namespaces/team1")
 
     # ---- owners and administrators ---------------------------------------------------------------
-
-    def walk(self, client, mine):
-        """Calls every route with its own example. The answer must be allowed, and as described."""
-        for route, path in self.routes():
-            with self.subTest(f"{client.namespace}: {route.method} {route.path}"):
-                if route[:2] == ("POST", "/auth"):
-                    continue
-                answer = self.ask(client, route, path, **self.better(route))
-                if route[:2] in ADMIN and not mine:
-                    self.assertEqual(401, answer.status, answer)
-                    continue
-                if answer.status == 404 and mine and (
-                        route.path in OF_THE_CALLER or route[:2] in OF_TLS):
-                    continue
-                self.assertNotIn(answer.status, (401, 404, 405, 500), answer)
-                self.assertIn(str(answer.status), route.operation["responses"])
-                if answer.status == 200:
-                    self.assertEqual("", self.description.wrong_answer(route, answer))
 
     def test_the_owner_may_and_answers_are_as_described(self):
         self.walk(self.owner, mine=False)

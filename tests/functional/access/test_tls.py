@@ -261,6 +261,12 @@ class Https(ThreeNodes):
         self.assertRegex(subprocess.check_output([SF, "namespace", "show", "guest"], env=home, text=True),
                          r'"visit":{"expires_at":\d+,"read_only":true}')
 
+    def test_a_login_names_an_untrusted_certificate_before_it_asks_for_a_key(self):
+        done = subprocess.run([SF, "login", self.nodes[1].url], input="", text=True, capture_output=True,
+                              env={"HOME": self.enterContext(tempfile.TemporaryDirectory())}, timeout=DEADLINE)
+        self.assertEqual(5, done.returncode, done.stderr)
+        self.assertIn("certificate", done.stderr)
+
     def test_a_login_learns_new_nodes_and_keeps_what_was_typed(self):
         self.wait_well()
         home = self.enterContext(tempfile.TemporaryDirectory())

@@ -17,16 +17,17 @@ import urllib.parse
 
 from support import disk_images
 from support.cluster import LONG, cluster, wait_for
-from support.openapi import Description, fill, one_of_everything
+from support.openapi import SUM_OF_EVENTS, Description, fill, one_of_everything
 
 SECONDS = 600 if LONG else 60
 ANSWERS = {200, 400, 401, 403, 404, 405, 406, 409, 413, 426, 429, 431, 507}
 # The ping takes ten seconds, and needs a container that is not built for this test.
 LEFT_OUT = {("GET", "/networks/{ref}/ping/{address}"),
+            ("PUT", "/auth/sso"),  # The node would contact the issuer of the example.
             # They would make hundreds of instances.
             ("POST", "/groups"), ("POST", "/groups/{ref}")}
 # Tables that change without requests: heartbeats, the role, use and copies of blobs.
-LIVING = {"nodes", "roles", "cluster", "blobs", "blob_locations", "blob_copies"}
+LIVING = {"nodes", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "events"}
 TEXTS = ("", " ", "\0", "\x01\x1b[31m", "ü", "漢字", "\U0001f98a", "\u202e", "\ufeff", "\ufffd", "e\u0301" * 50,
          "null", "None", "true", "-1", "0", "1e999", "NaN", "../../etc/passwd", "'; DROP TABLE x; --",
          "<a>&amp;", "{{x}}", "{}", "%s%n", "%00", "a/b", "a" * 64, "a" * 300, "x" * 70000,
@@ -70,7 +71,7 @@ class Rows:
         return lines
 
     def sums(self):
-        return self.ask(f"CHECKSUM TABLE {', '.join(self.tables)}")
+        return self.ask(f"CHECKSUM TABLE {', '.join(self.tables)}; {SUM_OF_EVENTS}")
 
     def close(self):
         self.client.stdin.close()

@@ -89,8 +89,8 @@ class Growth(unittest.TestCase):
                    sha256="SHA2(s.seq, 256)", sha512="SHA2(s.seq, 512)")
         crowd.copy("blob_locations", f"blob_uuid = '{one['blob']}'", (1, ARTIFACTS),
                    blob_uuid=uuid("e"))
-        cls.sql("INSERT INTO events (object_type, object, timestamp, type, node, message, extra)"
-                f" SELECT 'instance', '{one['instance']}', UNIX_TIMESTAMP(), 'status', '{FAR}',"
+        cls.sql("INSERT INTO events (position, object_type, object, timestamp, type, node, message, extra)"
+                f" SELECT -1, 'instance', '{one['instance']}', UNIX_TIMESTAMP(), 'status', '{FAR}',"
                 f" CONCAT('event ', seq), '{{}}' FROM seq_1_to_{EVENTS}")
         cls.node.start()
 

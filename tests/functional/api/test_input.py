@@ -28,10 +28,12 @@ ELSEWHERE = {
     "test_after_deletion": [f"instance restore --{flag}" for flag in "cpus memory disk-size placement as yes".split()],
     "test_restore_guests": ("instance restore --stopped",),
     "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
+    "test_sso": ("sso set --client-id", "sso set --client-secret", "sso set --email-claim"),
     "test_ssh": ("instance ssh --tty",),
     "test_broken_jobs": ("instance ssh --reconnect",),
     "test_ssh_config": ("instance ssh --forward", "instance ssh --no-command"),
-    "test_image_names": ("image delete --yes",),
+    "test_image_names": ("image delete --yes", "image add --nvram", "image save --device"),
+    "test_thin_snapshots": ("image save --thin",),
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes",
                           "namespace delete-key --yes", "instance snapshots --named"),
     "it asks nothing": ("instance create --yes",),
@@ -95,6 +97,8 @@ class Input(SfTest):
             example = description.body(route)
             if isinstance(example, dict) and "confirm" in example:
                 example = {**example, "namespace": self.client.namespace}
+            if route[:2] == ("PUT", "/auth/sso"):
+                example = {**example, "issuer": "nowhere"}  # The node must not contact that of the example.
             if route.path.endswith("/invitations"):
                 example = {**example, "key_name": "laptop"}
             if route.method == "POST" and re.fullmatch("/instances/.*ports", route.path):
@@ -170,7 +174,7 @@ class Input(SfTest):
                 ("/instances", {**box, "dry-run": True}, "did you mean dry_run?"),
                 ("/instances", {**box, "tags": ["x"]}, "use metadata.tags"),
                 ("/instances?namespace=other", box, "namespace must be in the request body"),
-                ("/groups?wait=60", {"name": "a", "instance": BLANK}, "cannot wait"),
+                ("/artifacts?wait=60", {"url": "http://example.com/a"}, "cannot wait"),
                 ("/groups", {"name": "a", "instance": {**BLANK, "disk": [{"size": 1, "buss": "usb"}]}},
                  "instance.disk[0].buss is not a known field; did you mean bus?"),
                 (f"/auth/namespaces/{self.client.namespace}/keys", {"key_name": "a", "key": "x", "readonly": True},

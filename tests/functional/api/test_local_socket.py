@@ -160,7 +160,7 @@ class LocalSocket(ThreeNodes):
 class ExpiredCertificate(unittest.TestCase):
 
     def test_it_answers_also_below_a_long_storage_path(self):
-        node = Node(cluster().bed, "h3", name="expired", port=18320, storage=f"/srv/{'long' * 30}",
+        node = Node(cluster().bed, "h3", name="lapsed", port=18320, storage=f"/srv/{'long' * 30}",
                     LIBVIRT_URI="test:///default", API_TLS_CERT="/srv/expired.pem", API_TLS_KEY="/srv/expired.key")
         cluster().nodes.append(node)
         self.addCleanup(node.kill)
@@ -175,4 +175,4 @@ class ExpiredCertificate(unittest.TestCase):
         public = ("--apiurl", node.url, "--namespace", "system", "--key", SYSTEM_KEY, "--cacert", "/srv/expired.pem")
         wait_for(lambda: "has expired" in run_on(node, SF, *public, "node", "list").stderr, 10,
                  "the public port is refused for its certificate")
-        self.assertEqual(["expired"], [one["name"] for one in local_json(node, "node", "list")])
+        self.assertEqual(["lapsed"], [one["name"] for one in local_json(node, "node", "list")])

@@ -7,7 +7,8 @@ import os
 import time
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.case import NodeTest
+from support.cluster import cluster, slow, wait_for
 from support.image_server import Held, Status
 from support.three_nodes import ThreeNodes
 from support.waiting import Pending, await_waiting
@@ -65,6 +66,24 @@ class Waits(ThreeNodes):
         self.here.call("DELETE", "/instances/user")
         self.assertEqual("deleted", pending.response().json["state"])
         self.client.refused(404, "GET", f"/networks/{made['uuid']}?deleted=false")
+
+    def test_a_stop_answers_with_the_instance(self) -> None:
+        self.download.release()
+        self.client.call("POST", "/instances?wait=600", self.wanted)
+        stopped = self.client.call("POST", "/instances/box/poweroff?wait=600")
+        self.assertEqual(("box", "off"), (stopped["name"], stopped["power_state"]))
+
+    def test_a_group_is_waited_for_until_it_is_complete(self) -> None:
+        member = {key: self.wanted[key] for key in ("image", "memory", "network")}
+        pending = self.begin("POST", "/groups", {"name": "web", "keep": 1, "instance": member})
+        self.addCleanup(self.client.call, "DELETE", "/groups/web")
+        self.assertFalse(self.client.call("GET", "/groups/web?wait=0.1")["complete"])
+        self.download.release()
+        made = pending.response().json
+        self.assertEqual((True, 1), (made["complete"], made["members_ready"]))
+        rolled = self.client.call("POST", "/groups/web/roll?wait=600")
+        self.assertTrue(rolled["complete"])
+        self.assertNotEqual(made["members"][0]["uuid"], rolled["members"][0]["uuid"])
 
     def test_a_failed_build_is_a_200(self) -> None:
         image = cluster().images.offer("/waits/missing", Status(404))
@@ -168,3 +187,17 @@ class Waits(ThreeNodes):
                                "http://localhost/instances?wait=600", "-d",
                                json.dumps({**self.wanted, "namespace": "team"}))
         self.assertEqual("created", json.loads(printed)["state"])
+
+
+@slow
+class Shutdown(NodeTest):
+    """The test driver of libvirt has no power button, so this needs QEMU."""
+
+    def test_a_shutdown_waits_until_the_instance_is_off(self) -> None:
+        # Without an operating system, it ignores the button.
+        self.client.wait(self.client.create("box")["uuid"], "created")
+        self.assertEqual("on", self.client.call("POST", "/instances/box/poweroffsoft?wait=0.2")["power_state"])
+        with Pending(self.client, "POST", "/instances/box/poweroffsoft?wait=600") as pending:
+            await_waiting(self.node, 1)
+            self.client.call("POST", "/instances/box/poweroff")
+            self.assertEqual("off", pending.response().json["power_state"])

@@ -24,7 +24,7 @@ OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/
           "/instances/{ref}/remove-key", "/instances/{ref}/restricted-ports",
           "/instances/{ref}/tags", "/auth/namespaces/{name}/stop-after", "/auth/default-reach",
           "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo", "/named-snapshots",
-          "/instances/{ref}/snapshot-schedule", "/lab-deadlines")
+          "/instances/{ref}/snapshot-schedule", "/lab-deadlines", "/auth/sso")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 

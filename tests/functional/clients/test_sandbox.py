@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The example of docs/sandboxes.md, with real guests."""
+"""The example of sandboxes in docs/ci.md, with real guests."""
 
 import json
 import pathlib

@@ -27,10 +27,12 @@ namespace keys words; namespace delete-key words k; namespace delegate words --c
 namespace default-reach; namespace stop-after words 3h; namespace public-ports words 80
 namespace add-trust words {own}; namespace remove-trust words {own}; namespace set-metadata words a b
 namespace get-metadata words; namespace delete-metadata words a; namespace clean words --yes; namespace delete words
+!sso set nowhere --client-id sf --client-secret s; !sso show; sso unset; !sso remove-user ann@example.edu
 node list; node show {node}; node instances {node}; node devices; node locks; node processes {node}
 node resources {node}; node cpuhogs -t 100; node events {node}; node set-metadata {node} a b
 node delete-metadata {node} a; node drain {node}; node undrain {node}; !node delete {node}
 image add mine disk; image list; image show mine; image share mine; image unshare mine; image download mine one
+image fetch {image}; image versions mine; !image delete-version mine 9
 artifact upload disk up; artifact list; artifact show up; artifact download up two; artifact share up
 artifact unshare up; artifact events up; artifact set-metadata up a b; artifact delete-metadata up a
 artifact uploads; !artifact delete-upload {nothing}; artifact versions up; artifact max-versions up 2
@@ -52,6 +54,7 @@ instance pause a b; instance unpause a; instance unpause b; instance reboot a --
 instance start --tag t; instance poweroff --tag t; instance poweron b; instance poweroff b
 instance add-interface a -n wire; instance snapshot a now; instance snapshot b; instance snapshots a
 instance snapshot a --every 1d; instance snapshot a --every never; instance snapshot b --label saved
+image save kept b
 inventory; ssh-config; export; apply lab.json; apply --list; instance restore a now; instance rebuild b
 instance delete-snapshot a now
 !run nothing true; !build new nothing true; !ssh nobody; !instance ssh nobody; !cp disk nobody:

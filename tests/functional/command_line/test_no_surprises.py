@@ -167,7 +167,7 @@ class NoSurprises(SfTest):
         wait_for(lambda: "oldest snapshot: version 1 of" in self.client.history(box), 10, "an event records it")
         label = "instance", "snapshot", "box", "--label", "mine"
         self.assertIn("deletes the oldest of the 3 unnamed snapshots of vda", self.question(*label))
-        self.assertIn(f"sf label set NAME {second}", self.fails(REFUSED, *label))
+        self.assertIn(f"sf image add NAME sf://blob/{second}", self.fails(REFUSED, *label))
         self.assertEqual(0, self.typed(*label, "--yes")[0])
         self.assertEqual("not found: box has no disk vdz",
                          self.client.refused(404, "POST", "/instances/box/snapshot", {"device": "vdz"}))

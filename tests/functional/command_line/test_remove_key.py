@@ -88,7 +88,8 @@ class RemoveKey(RunTest):
         self.create("box", self.tiny, memory=128, side_channels=["sf-agent"], ssh_key=f"{SSH_KEY}\n{self.key}",
                     network=[{"network_uuid": "default"}])
         # The guest still boots.
-        self.warns("box does not have this key", "instance", "remove-key", "box", make_key(self.here / "other"))
+        self.assertEqual("box does not have this key\n",
+                         self.sf("instance", "remove-key", "box", make_key(self.here / "other")))
         self.check_queued_removal()
         self.assertEqual(0, self.log_in().returncode)
         other = "/run/a b/.ssh/authorized_keys"
@@ -106,7 +107,7 @@ class RemoveKey(RunTest):
         again = self.run_sf("--json", "instance", "remove-key", "box", self.key)
         self.assertEqual((0, {"was_in_settings": False, "files": [], "keys": []}),
                          (again.returncode, json.loads(again.stdout)))
-        self.assertIn("box does not have this key", again.stderr)
+        self.assertEqual("", again.stderr)
 
         self.sf("instance", "rebuild", "box")
         self.client.wait_console(self.client.show("box")["uuid"], "TINY BOOTED", BOOT)

@@ -275,7 +275,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.assertRegex(self.sf("namespace", "limit", space, "--cpus", "4", "--instances", "1",
                                  client=self.admin), "(?m)^Limits: .*instances")
         self.sf("--async", "continue", "instance", "create", "only", "1", "128", "-d", "1",
-                "--delete-after", "8h", client=client)
+                "--delete-after", "8h", "--encodeduserdata", "IyEvYmluL3NoCg==", client=client)
         self.assertAlmostEqual(time.time() + 8 * 3600, client.show("only")["delete_at"], delta=60)
         self.assertIn(f"instance quota exceeded in namespace {space}: 1 of 1 used", self.fails(
             REFUSED, "instance", "create", "more", "1", "128", "-d", "1", client=client))
@@ -288,6 +288,11 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         visitor = self.node.client(space, "a passing visitor")
         self.assertIn("only", self.sf("instance", "list", client=visitor))
         self.assertIn("is read-only", self.fails(REFUSED, "instance", "delete", "only", client=visitor))
+        self.assertEqual(["IyEvYmluL3NoCg==", None], [one.show("only")["user_data"] for one in (client, visitor)])
+        self.assertIn("is read-only", self.fails(REFUSED, "instance", "consoledata", "only", client=visitor))
+        self.assertIn("cannot export with a read-only key", self.fails(REFUSED, "export", client=visitor))
+        self.assertIn("is read-only", self.fails(REFUSED, "apply", "--dry-run", "-", client=visitor,
+                                                 stdin="name: lab\nnetworks:\n  - {name: lan, netblock: auto}\n"))
 
     def test_scripts_can_tell_failures_apart(self):
         self.assertIn("not found", self.fails(NOT_FOUND, "instance", "show", "nobody"))

@@ -24,7 +24,11 @@ class Networks(SfTest):
         address = self.sf("instance", "float", "boat", "--ports", "22").strip()
         self.assertEqual(address, self.client.show(uuid)["interfaces"][0]["floating"])
         self.assertRegex(self.sf("instance", "interfaces", "boat"), "(?s)ADMITS.*port 22 from anybody")
+        self.assertRegex(self.sf("instance", "show", "boat"), "(?s)ADMITS.*port 22 from anybody")
+        titles, values = (line.split(",") for line in self.sf("--simple", "instance", "show", "boat").splitlines()[-2:])
+        self.assertEqual(address, dict(zip(titles, values))["floating"])
         self.sf("instance", "defloat", "boat")
+        self.assertNotIn("ADMITS", self.sf("instance", "show", "boat"))
         interface = self.client.show(uuid)["interfaces"][0]
         self.assertIsNone(interface["floating"])
         self.sf("interface", "float", interface["uuid"], "--ports", "all")

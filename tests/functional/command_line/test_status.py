@@ -11,12 +11,17 @@ from support.cluster import SF, SYSTEM_KEY, slow, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, SfTest
 
 
+def is_change(event):
+    """The event of a login is written some seconds later, so it may be anywhere in a list."""
+    return not event["action"].startswith("login.")
+
+
 class Status(SfTest):
     def as_admin(self, *words):
         return self.sf(*words, client=self.admin)
 
     def events(self, *words, **options):
-        return json.loads(self.sf("--json", "events", *words, **options))
+        return list(filter(is_change, json.loads(self.sf("--json", "events", *words, **options))))
 
     def test_a_namespace_sees_its_own_problems_and_quota(self):
         ann, bob = self.new_namespace(), self.new_namespace()
@@ -61,7 +66,7 @@ class Status(SfTest):
         self.assertEqual({"namespace": ann.namespace, "key": "second", "address": address},
                          by["instance deletion requested"])
         self.assertEqual(({"part": "reconciler"}, {"namespace": "system"}, "k"),
-                         (by["instance deleted"], by["limits set"], by["key second set"]["key"]))
+                         (by["instance deleted"], by["limits set"], by["key second added"]["key"]))
         self.assertEqual({uuid}, {event["object"] for event in self.events("box", "--since", "1h", client=ann)})
         self.assertEqual([], self.events("--since", "2999-01-01", client=ann) + self.events(uuid) + self.events("box"))
 
@@ -79,10 +84,11 @@ class Status(SfTest):
         with subprocess.Popen([SF, "--json", "events", "-f"], env=self.environment(client),
                               stdout=subprocess.PIPE) as sf:
             self.addCleanup(sf.kill)
-            seen = [json.loads(sf.stdout.readline())["message"]]
+            changes = filter(is_change, map(json.loads, sf.stdout))
+            seen = [next(changes)["message"]]
             for key in "ab":
                 client.call("PUT", f"/auth/namespaces/{client.namespace}/metadata/{key}", {"value": "x"})
-                seen.append(json.loads(sf.stdout.readline())["message"])
+                seen.append(next(changes)["message"])
             sf.kill()
         self.assertEqual(["namespace created, with the key k", "metadata a set", "metadata b set"], seen)
 
@@ -162,8 +168,8 @@ class ManyEvents(SfTest):
         self.addCleanup(sql, "TRUNCATE events")
         self.node.freeze()  # A running node would trim the events.
         for part in range(10):
-            sql("INSERT INTO events (object_type, object, timestamp, type, node, message, extra, namespace,"
-                " namespace_born, name) SELECT 'instance', UUID(), UNIX_TIMESTAMP() - 1000000 + seq, 'audit', 'h2',"
+            sql("INSERT INTO events (position, object_type, object, timestamp, type, node, message, extra, namespace,"
+                " namespace_born, name) SELECT -1, 'instance', UUID(), UNIX_TIMESTAMP() - 1000000 + seq, 'audit', 'h2',"
                 " 'filler', '{}', name, born, CONCAT('box', seq % 5000)"
                 f" FROM seq_{part}00000_to_{part}99999, namespaces WHERE name = '{name}'")
         self.node.kill()
@@ -175,6 +181,7 @@ class ManyEvents(SfTest):
                 for _ in range(10):
                     client.call("GET", "/events", query)
                 print(f"\n{client.namespace} {query}: {(time.monotonic() - began) * 100:.0f} ms", end=" ")
-        wait_for(lambda: sql(f"SELECT COUNT(*) FROM events WHERE namespace = '{name}' GROUP BY object_type ORDER BY 1")
+        wait_for(lambda: sql(f"SELECT COUNT(*) FROM events WHERE namespace = '{name}'"
+                             " AND COALESCE(action, '') NOT LIKE 'login.%' GROUP BY object_type ORDER BY 1")
                  == [["1"], ["100000"]], 600, "a namespace keeps 100,000 events, and that of its creation")
-        self.assertEqual(1, len(quiet.call("GET", "/events")))
+        self.assertEqual(1, sum(map(is_change, quiet.call("GET", "/events"))))

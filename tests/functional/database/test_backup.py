@@ -3,13 +3,14 @@
 that were created or deleted after the backup are treated as the manual says."""
 
 import hashlib
+import itertools
 import json
 import os
 import pty
 import subprocess
 
 from support import disk_images
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, slow, wait_for
 from support.galera import Load
 from support.manual import commands
 from support.three_nodes import ThreeNodes
@@ -26,6 +27,13 @@ def rewritten(text, change):
     body = "".join(json.dumps(line) + "\n" for line in lines)
     return body + json.dumps({"lines": len(lines), "sha256": hashlib.sha256(
         body.encode()).hexdigest()}) + "\n"
+
+
+def forget_heartbeats(lines):
+    """Without recent heartbeats in it, a restored backup can be replaced at once."""
+    begin = next(i for i, line in enumerate(lines) if isinstance(line, dict) and line.get("table") == "nodes")
+    for row in itertools.takewhile(lambda line: isinstance(line, list), lines[begin + 1:]):
+        row[lines[begin]["columns"].index("heartbeat")] = "0"
 
 
 class Backup(ThreeNodes):
@@ -97,9 +105,29 @@ class Backup(ThreeNodes):
             team.wait(made[name], "created")
         return made
 
+    def grant_access(self):
+        for name in ("friend", "former"):
+            self.admin.call("POST", "/auth/namespaces", {"namespace": name, "key_name": "only", "key": name})
+            self.admin.call("POST", "/auth/namespaces/team/trust", {"external_namespace": name})
+        for space, name, rights in (("team", "lent", {}), ("team", "leaked", {}), ("team", "look", {"read_only": True}),
+                                    ("friend", "look", {"read_only": True})):
+            self.admin.call("POST", f"/auth/namespaces/{space}/keys", {"key_name": name, "key": name, **rights})
+
+    def revoke_access(self):
+        for path in ("team/keys/lent", "team/keys/look", "friend/keys/only", "former"):
+            self.admin.call("DELETE", f"/auth/namespaces/{path}")
+        self.admin.call("PUT", "/auth/namespaces/team/keys/leaked", {"key": "another one"})
+
+    def assert_access_stays_revoked(self):
+        for space, key, status in (("team", "lent", 401), ("team", "leaked", 401), ("team", "look", 401),
+                                   ("former", "former", 401), ("friend", "friend", 401), ("friend", "look", 200)):
+            answer = self.others[0].bare("POST", "/auth", {"namespace": space, "key": key})
+            self.assertEqual(status, answer.status, (space, key))
+        self.assertEqual(["system", "friend"], self.admin.call("GET", "/auth/namespaces/team")["trust"]["full"])
+
     def test_a_lost_database_is_restored_and_the_nodes_go_on_where_it_was(self):
         first, second = self.nodes
-        self.admin.call("POST", "/auth/namespaces/team/keys", {"key_name": "lent", "key": "to somebody"})
+        self.grant_access()
         made = self.make_things()
         qemu = second.qemu(made["kept"])
         self.assertTrue(qemu)
@@ -110,7 +138,7 @@ class Backup(ThreeNodes):
             self.backup()
             wait_for(lambda: len(load.times) > began, 30, "the load went on", first.tail)
         self.assertEqual([], load.wrong)
-        self.admin.call("DELETE", "/auth/namespaces/team/keys/lent")
+        self.revoke_access()
         self.here.delete(made["doomed"])
         late = self.here.create("late", self.image, placed_on=second.name)["uuid"]
         self.here.wait(late, "created")
@@ -132,7 +160,7 @@ class Backup(ThreeNodes):
         self.assert_written(*before)
         self.assert_whole()
         self.assert_as_documented(made["doomed"], late)
-        second.client("team", "to somebody").log_in()  # this key is valid again
+        self.assert_access_stays_revoked()
         after = self.here.create("after", self.image, placed_on=first.name,
                                  network=[{"network_uuid": made["network"]}])["uuid"]
         self.here.wait(after, "created")
@@ -174,6 +202,16 @@ class Backup(ThreeNodes):
         done = first.tool("restore", "--replace", self.file)
         self.assertEqual(0, done.returncode, done)
         self.assertRegex(done.stdout, rf"Restored cluster {self.cluster_id} as of .*Start its nodes")
+        remedy = "Once the nodes are up, run: sudo sf --local namespace add-key"
+        self.assertEqual(["Left out key look of namespace team, which was deleted after the backup.",
+                          "Left out key only of namespace former, which was deleted after the backup.",
+                          "Left out key only of namespace friend, which was deleted after the backup.",
+                          "Left out key leaked of namespace team, which was replaced after the backup.",
+                          "Left out key lent of namespace team, which was deleted after the backup.",
+                          "Left out the trust of namespace team in former, which was removed after the backup.",
+                          f"Namespace former has no key left. {remedy} former KEYNAME -",
+                          "Namespace friend has no key left, except read-only or expired ones. "
+                          f"{remedy} friend KEYNAME -"], done.stdout.splitlines()[1:-1])
 
     def assert_written(self, made, deleted):
         """Everything that was acknowledged before the backup began is in it."""
@@ -293,6 +331,34 @@ class Backup(ThreeNodes):
         for name in ("cluster", "namespaces", "namespace_keys", "networks", "instances", "blobs"):
             rows = f"SELECT * FROM {name} ORDER BY 1, 2"
             self.assertEqual(self.bed.sql(self.database, rows), self.bed.sql(other.database, rows))
+
+    @slow
+    def test_only_a_newer_cache_of_the_same_cluster_leaves_keys_out(self):
+        first, other = self.nodes[0], self.elsewhere()
+        self.admin.call("POST", "/auth/namespaces/team/keys", {"key_name": "brief", "key": "brief"})
+        text = self.backup()
+        self.admin.call("DELETE", "/auth/namespaces/team/keys/brief")
+        first.stop()
+        self.addCleanup(self.wait_well)
+        self.addCleanup(first.start)
+        cache = first.storage / "picture.json"
+        saved = cache.read_bytes()
+        self.addCleanup(cache.write_bytes, saved)
+
+        def keeps_key(**head):
+            name = self.write("/srv/changed.backup", rewritten(text, lambda lines: lines[0].update(head)))
+            done = first.tool("restore", "--replace", name, options={"SQL_URL": other.options["SQL_URL"]})
+            self.assertEqual(0, done.returncode, done)
+            is_kept = bool(self.bed.sql(other.database, "SELECT 1 FROM namespace_keys WHERE name = 'brief'"))
+            self.assertEqual(is_kept, "is valid again" in done.stderr, done)
+            return is_kept
+
+        text = rewritten(text, forget_heartbeats)
+        self.assertFalse(keeps_key())
+        self.assertTrue(keeps_key(taken_at="2999-01-01T00:00:00Z"))
+        self.assertTrue(keeps_key(cluster="00000000-0000-4000-8000-000000000000"))
+        cache.write_bytes(saved[:100])
+        self.assertTrue(keeps_key())
 
     def command_lines(self, host):
         for entry in (self.bed.proc(host) / "root/proc").glob("[0-9]*"):

@@ -113,6 +113,21 @@ class BackupFolder(ThreeNodes):
         self.assertIn(f"has moved to node {self.first.name}", self.second.tool("backup", "--scheduled").stdout)
         self.assertFalse(self.folder.exists())
 
+    def test_prune_leaves_the_daily_backups_and_their_files(self) -> None:
+        files, backups = {}, {}
+        for name, run in (("manual", self.save), ("daily", self.run_timer)):
+            files[name] = self.upload(self.first, name)
+            run()
+            self.delete(name)
+            backups[name] = self.backdate_newest(1)
+        self.save("--prune")
+        self.assertEqual({files["daily"]}, self.saved())
+        self.assertEqual(["daily"], [name for name, path in backups.items() if path.exists()])
+
+        backups["daily"].unlink()
+        self.save("--prune")
+        self.assertEqual(set(), self.saved())
+
     def test_the_timer_verifies_the_files_in_turn_and_verify_all_at_once(self) -> None:
         digests = {self.upload(self.first, name) for name in "abc"}
         self.save()

@@ -52,8 +52,8 @@ class Busy(ThreeNodes):
         return made
 
     def add_events(self, count: int) -> None:
-        self.sql("INSERT INTO events (object_type, object, timestamp, type, node, message, extra, namespace,"
-                 " namespace_born) SELECT 'instance', 'filler', UNIX_TIMESTAMP(), 'audit', '', '', '{}', name, born"
+        self.sql("INSERT INTO events (position, object_type, object, timestamp, type, node, message, extra, namespace,"
+                 " namespace_born) SELECT -1, 'instance', 'filler', UNIX_TIMESTAMP(), 'audit', '', '', '{}', name, born"
                  f" FROM seq_1_to_{count}, namespaces WHERE name = '{TENANT}'")
 
     def test_a_file_from_a_guest_is_copied_only_for_a_drain(self) -> None:

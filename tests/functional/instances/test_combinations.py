@@ -168,12 +168,16 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.assertIn("--as NAME", self.refused(REFUSED, "restore box before"))
         self.instance(advice)
 
-    def test_a_clone_waits_and_a_snapshot_says_that_it_cannot(self):
+    def test_a_clone_a_snapshot_and_a_restore_wait(self):
         self.snapshot()
         path = f"/named-snapshots/{self.listed()[0]['artifact_uuid']}/clone?wait=120"
         self.assertEqual("created", self.client.call("POST", path, {"name": "copy"})["state"])
-        self.assertIn("cannot wait",
-                      self.client.refused(400, "POST", "/instances/box/named-snapshots?wait=1", {"name": "more"}))
+        taken = self.client.call("POST", "/instances/box/named-snapshots?wait=120", {"name": "more"})
+        self.assertEqual(("more", "created"), (taken["name"], taken["state"]))
+        path = f"/named-snapshots/{taken['artifact_uuid']}/restore?wait=120"
+        restored = self.client.call("POST", path, {"replace": True})
+        self.assertEqual("created", restored["state"])
+        self.assertNotEqual(taken["instance_uuid"], restored["uuid"])
 
     def test_an_empty_name_and_a_guest_that_is_off_are_named(self):
         self.snapshot()

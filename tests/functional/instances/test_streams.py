@@ -22,6 +22,10 @@ from support.times import timed, within
 CLIENT = "h4"
 
 
+def ended(key: str) -> str:
+    return f"the key {key} was deleted or replaced, or has expired"
+
+
 class Stream:
     """A WebSocket connection, as RFC 6455 describes it, without `sf`."""
 
@@ -319,23 +323,24 @@ class Streams(ThreeNodes):
 
     # ---- tickets ---------------------------------------------------------------------------------
 
-    def open_with_key(self, key, to):
-        self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": key, "key": f"secret of {key}"})
+    def open_with_key(self, key, to, **rights):
+        self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": key, "key": f"secret of {key}", **rights})
         client = self.nodes[2].client("team", f"secret of {key}")
         return self.open(to, client=client), client
 
-    def test_streams_end_with_a_deleted_key_and_outlive_a_replaced_one(self):
+    def test_a_stream_ends_if_its_key_is_replaced_or_deleted_or_expires(self):
         keys = "/auth/namespaces/team/keys"
         console, _ = self.open_with_key("job", "console")
         screen, _ = self.open_with_key("laptop", "screen")
-        self.here.call("POST", keys, {"key_name": "job", "key": "a new secret"})
+        port, _ = self.open_with_key("visitor", "tcp/80", expires_in=6)
         self.here.call("DELETE", f"{keys}/laptop")
         self.here.call("POST", keys, {"key_name": "laptop", "key": "of another laptop"})
-        self.assertEqual("the key laptop was deleted", screen.reason()[1])
+        self.assertEqual(ended("laptop"), screen.reason()[1])
         console.send(b"\necho $((6 * 7))x\n")
         console.read(rb"42x")
-        self.here.call("DELETE", f"{keys}/job")
-        self.assertEqual("the key job was deleted", console.reason()[1])
+        self.here.call("POST", keys, {"key_name": "job", "key": "a new secret"})
+        self.assertEqual(ended("job"), console.reason()[1])
+        self.assertEqual(ended("visitor"), port.reason()[1])
 
     @timed
     def test_a_deleted_key_loses_its_port_in_ten_seconds_and_its_tickets(self):
@@ -343,9 +348,9 @@ class Streams(ThreeNodes):
         spare = self.ticket("tcp/80", client)
         self.here.call("DELETE", "/auth/namespaces/team/keys/leaked")
         with within(10):
-            self.assertEqual("the key leaked was deleted", port.reason()[1])
+            self.assertEqual(ended("leaked"), port.reason()[1])
         with contextlib.closing(Stream(self.nodes[2].url, spare)) as late:
-            self.assertEqual("the key leaked was deleted", late.reason()[1])
+            self.assertEqual(ended("leaked"), late.reason()[1])
 
     def test_a_ticket_opens_one_stream_at_any_node(self):
         for node in self.nodes:

@@ -200,8 +200,8 @@ class Machine(RuleBasedStateMachine):
             before = self.world
             self.look(effects)
             if before.kept() != self.world.kept():
-                actors = [
-                    event["by"] for event in self.get(f"/events?since={int(began)}") if event["timestamp"] >= began]
+                actors = [event["by"] for event in self.get(f"/events?since={int(began)}")
+                          if event["timestamp"] >= began and not event["action"].startswith("login.")]
                 promise(any("key" in actor for actor in actors), "an event says who made a change", actors)
             COUNTS["accepted"] += 1
             if waits:

@@ -25,6 +25,8 @@ WITHOUT_STEP = {
         "POST /instances/{ref}/reboothard", "POST /instances/{ref}/rebootsoft", "POST /instances/{ref}/poweroffsoft"),
     "changes the nodes that all histories share: tests/package/test_life.py": ("POST /join", "DELETE /nodes/{name}"),
     "changes the list that all histories share: test_image_reach": ("PUT /auth/default-reach",),
+    "needs a provider, which all histories would share: test_sso, test_people": (
+        "PUT /auth/sso", "DELETE /auth/sso", "POST /auth/sso/login", "DELETE /auth/sso/users/{email}"),
     "shows an artifact to all namespaces on purpose: test_rights": (
         "POST /artifacts/{ref}/share", "POST /artifacts/{ref}/unshare"),
     "only changes the file of an unfinished upload: test_uploads": ("POST /upload/{uuid}/truncate/{offset}",),

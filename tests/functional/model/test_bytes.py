@@ -84,7 +84,7 @@ class FaultsOfARelease(WithoutGuests):
 
 @unittest.skipUnless("SF_FAULTY" in os.environ, "a slow variant: SF_FAULTY names the build folder of commit 5172b2d")
 class FaultsOfImages(FaultsOfARelease):
-    prefix, port = "faulty", 21320
+    prefix, port = "flawed", 21320
     build = pathlib.Path(os.environ.get("SF_FAULTY", ""))
 
     def test_the_rules_find_them(self):

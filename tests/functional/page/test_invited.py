@@ -98,7 +98,7 @@ class Invited(InBrowser, SfTest):
         student.wait(instance, "created")
         group = student.call("POST", "/groups", {"name": "herd", "keep": 0, "instance": {"image": self.empty}})["uuid"]
         self.follow(self.invite(student, "--link", "--read-only"))
-        views = {("instances",): "web1", ("instances", instance): "Console output",
+        views = {("instances",): "web1", ("instances", instance): "Memory",
                  ("instances", instance, "network"): "Published ports",
                  ("instances", instance, "snapshots"): "a copy of all", ("instances", instance, "files"): "No access",
                  ("instances", instance, "metadata"): "Value", ("groups",): "herd", ("groups", group): "Members",
@@ -110,6 +110,7 @@ class Invited(InBrowser, SfTest):
                 browser.wait(f"document.querySelector('main').innerText.includes('{text}')")
                 offered = browser.texts("main :is(button:not(thead *), .button, .choice, a[href$=console])")
                 self.assertLessEqual(set(offered), {"Copy"})
+                self.assertNotIn("Console output", browser.texts("main h2"))
 
     # ---- lists -----------------------------------------------------------------------------------------------------
 

@@ -479,7 +479,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait(f"[...document.querySelectorAll('td')].some((one) => one.textContent === {json.dumps(SEEN)})")
         self.view("instances", instance, "events")
         browser.wait(f"document.querySelector('.events')?.innerText.includes({json.dumps(SEEN)})")
-        browser.wait("document.querySelector('.events code').textContent.includes('window.owned')")
+        browser.wait("document.querySelector('.events code.more').textContent.includes('window.owned')")
         self.view("instances", instance)
         browser.wait(f"document.querySelector('.console')?.innerText.includes({json.dumps(SEEN)})", BOOT)
         browser.wait("document.querySelector('.console').innerText.includes('red\\u2407')")

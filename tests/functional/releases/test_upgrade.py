@@ -22,7 +22,8 @@ from support.three_nodes import ThreeNodes
 NOW, NEXT = "node/sf-node", "node/sf-node-next"
 PAUSE = 0.02 if LONG else 0.15  # seconds between two reads of a client
 # Commands of the manual: one to run once, some for each node, and one to return to the old release.
-(ONCE, *EACH, BACK) = commands("Upgrading by hand")
+ONCE, *EACH = commands("Upgrading by hand")
+BACK, = commands("Going back")
 
 
 class Usage(Background):
@@ -255,8 +256,8 @@ class LargeTable(ThreeNodes):
         upgraded, other = self.nodes
         network = other.client().call("POST", "/networks", {
             "name": "busy", "netblock": "10.19.0.0/24", "provide_nat": False})["uuid"]
-        self.bed.sql(self.database, "INSERT INTO events (object_type, object, timestamp, type, node, message,"
-                     f" extra) SELECT 'network', '{network}', UNIX_TIMESTAMP(NOW(6)), 'status', 'h1',"
+        self.bed.sql(self.database, "INSERT INTO events (position, object_type, object, timestamp, type, node, message,"
+                     f" extra) SELECT -1, 'network', '{network}', UNIX_TIMESTAMP(NOW(6)), 'status', 'h1',"
                      f" CONCAT('event ', seq), '{{}}' FROM seq_1_to_{self.EVENTS}; SELECT 1")
         self.wait_well()
         upgraded.stop()

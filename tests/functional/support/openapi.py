@@ -8,6 +8,8 @@ import uuid
 Route = collections.namedtuple("Route", "method path operation")
 TYPES = {"string": str, "integer": int, "boolean": bool, "object": dict, "array": list,
          "number": (int, float), "null": type(None)}
+# Logins become events some seconds later, so a checksum of the whole table would change by itself.
+SUM_OF_EVENTS = "SELECT COUNT(*), SUM(CRC32(CONCAT(id, message))) FROM events WHERE action NOT LIKE 'login.%'"
 
 
 class Description:
@@ -48,6 +50,8 @@ class Description:
         response = route.operation["responses"]["200"]
         if dry_run and "x-dry-run" in response:
             return self.wrong(response["x-dry-run"], answer.json)
+        if "x-after" in response and isinstance(answer.json, dict):
+            return self.wrong(response["x-after"], answer.json)
         content = response["content"]
         kind = answer.headers.get_content_type()
         if kind not in content:
@@ -133,7 +137,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "/artifacts/{ref}": artifact, "/blobs/{uuid}": blob, "/nodes/{name}": node,
         "/metadata/{key}": "owner", "/versions/{index}": 1, "/ports/{port}": 80,
         "{digest}": "0" * 128,
-        "{algorithm}": "sha512",
+        "{algorithm}": "sha512", "{email}": "ann@example.edu",
         "{address}": "10.0.0.1", "/streams/{ticket}": "x", "/ui/{file}": "app.js", "/ui/lib/{path}": "xterm.js",
         "/upload/{uuid}": owner.call("POST", "/upload")["uuid"],
         "to be published": owner.call("POST", "/upload")["uuid"],

@@ -4,6 +4,7 @@
 import contextlib
 import http.server
 import re
+import ssl
 import threading
 
 from support.client import DEADLINE
@@ -14,6 +15,10 @@ HOP_HEADERS = ("connection", "content-length", "transfer-encoding")
 class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_) -> None:
         pass
+
+    def handle(self) -> None:
+        with contextlib.suppress(ssl.SSLError):  # Chromium refuses an unknown certificate before it ignores that.
+            super().handle()
 
     def ask_node(self):
         return self.server.client.bare(self.command, self.path, self.body, dict(self.headers))
@@ -48,14 +53,16 @@ class PageProxy(http.server.ThreadingHTTPServer):
 
     request_queue_size = 64
 
-    def __init__(self, node) -> None:
+    def __init__(self, node, tls: ssl.SSLContext | None = None) -> None:
         address = "127.0.0.1"
         super().__init__((address, 0), Handler, bind_and_activate=False)
         self.socket.close()
         self.socket = node.bed.socket_on("infra")
         self.socket.bind((address, 0))
         self.server_activate()
-        self.url = f"http://{address}:{self.socket.getsockname()[1]}"
+        if tls:  # A browser may open a connection and send nothing, so each handshake has its own thread.
+            self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        self.url = f"{'https' if tls else 'http'}://{address}:{self.socket.getsockname()[1]}"
         self.client = node.client()
         self.fault = ("", None)
         threading.Thread(target=self.serve_forever, daemon=True).start()

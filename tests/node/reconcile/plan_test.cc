@@ -23,7 +23,7 @@ Instance InState(InstanceState state) {
 template <PowerAction kAction>
 struct PlannedPower {
   InstanceId id;
-  operator Action() const { return PowerStep{id, kAction}; }
+  operator PlannedAction() const { return PowerStep{id, kAction}; }
 };
 using StartInstance = PlannedPower<PowerAction::kStart>;
 using StopInstance = PlannedPower<PowerAction::kPowerOff>;
@@ -53,17 +53,18 @@ TEST_CASE("Plan: old disks stay until the successor has started, and the old gue
     if (successor.node == here) desired.instances = {successor};
     return Plan(desired, actual);
   };
-  CHECK(plan() == std::vector<Action>{RetireInstance{old, kId}});
+  CHECK(plan() == std::vector<PlannedAction>{RetireInstance{old, kId}});
 
   actual.domains.clear();
-  CHECK(plan() == std::vector<Action>{RetireInstance{old, kId}});  // The daemon died in between.
-  successor.waits_for_node = NodeId();
   CHECK(plan() ==
-        (successor.node == here ? std::vector<Action>{BuildInstance{kId}} : std::vector<Action>()));
+        std::vector<PlannedAction>{RetireInstance{old, kId}});  // The daemon died in between.
+  successor.waits_for_node = NodeId();
+  CHECK(plan() == (successor.node == here ? std::vector<PlannedAction>{BuildInstance{kId}}
+                                          : std::vector<PlannedAction>()));
 
   successor.state = InstanceState::kError;
-  CHECK(plan() ==
-        std::vector<Action>{RemoveInstance{.id = old, .has_row = false, .successor_failed = true}});
+  CHECK(plan() == std::vector<PlannedAction>{
+                      RemoveInstance{.id = old, .has_row = false, .successor_failed = true}});
 }
 
 TEST_CASE("Plan: a restore without space for both disks deletes the old ones once it is verified") {
@@ -77,9 +78,9 @@ TEST_CASE("Plan: a restore without space for both disks deletes the old ones onc
     return Plan({.instances = {successor}, .images = {{kUrl, true}}, .successors = {successor}},
                 actual);
   };
-  CHECK(plan() == std::vector<Action>{VerifyRestore{kId}});
+  CHECK(plan() == std::vector<PlannedAction>{VerifyRestore{kId}});
   actual.images = {kUrl};
-  CHECK(plan() == std::vector<Action>{VerifyRestore{kId}});
+  CHECK(plan() == std::vector<PlannedAction>{VerifyRestore{kId}});
 
   const bool is_good = GENERATE(true, false);
   if (is_good) {
@@ -87,12 +88,13 @@ TEST_CASE("Plan: a restore without space for both disks deletes the old ones onc
   } else {
     successor.state = InstanceState::kError;
   }
-  CHECK(plan() == std::vector<Action>{RemoveInstance{.id = old, .successor_failed = !is_good}});
+  CHECK(plan() ==
+        std::vector<PlannedAction>{RemoveInstance{.id = old, .successor_failed = !is_good}});
 }
 
 TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
   const InstanceId old("22222222-2222-4222-8222-222222222222");
-  const std::vector<Action> ends = {EndUndo{old}};
+  const std::vector<PlannedAction> ends = {EndUndo{old}};
   Actual actual;
   actual.set_aside = actual.for_undo = {old};
   Desired desired;
@@ -106,10 +108,11 @@ TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
   desired.undos.clear();
   desired.instances = {InState(InstanceState::kInitial)};
   desired.instances[0].disks_from = old;
-  CHECK(Plan(desired, actual) == std::vector<Action>{BuildInstance{kId}});  // It needs no image.
+  CHECK(Plan(desired, actual) ==
+        std::vector<PlannedAction>{BuildInstance{kId}});  // It needs no image.
   actual = {};
   actual.folders = {old};
-  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{old}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{RemoveInstance{old}});
 }
 
 TEST_CASE("Plan: an empty node without rows needs no actions") { CHECK(Plan({}, {}).empty()); }
@@ -119,16 +122,16 @@ TEST_CASE("Plan: a snapshot is taken of a running domain, and also planned for a
   desired.snapshots = {kId};
   Actual actual;
   actual.domains[kId] = kOn;
-  CHECK(Plan(desired, actual) == std::vector<Action>{TakeSnapshots{kId, /*running=*/true}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{TakeSnapshots{kId, /*running=*/true}});
   desired.instances = {};
   actual.domains.clear();
-  CHECK(Plan(desired, actual) == std::vector<Action>{TakeSnapshots{kId, /*running=*/false}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{TakeSnapshots{kId, /*running=*/false}});
 }
 
 TEST_CASE("Plan: an instance waits for its image, which is fetched first") {
   const auto state = GENERATE(InstanceState::kInitial, InstanceState::kCreating);
   const Desired desired{{InState(state)}, {{kUrl, /*recorded=*/false}}};
-  CHECK(Plan(desired, {}) == std::vector<Action>{FetchImage{kUrl}});
+  CHECK(Plan(desired, {}) == std::vector<PlannedAction>{FetchImage{kUrl}});
 }
 
 TEST_CASE("Plan: an instance is built when its image is here, also again after a crash") {
@@ -140,14 +143,14 @@ TEST_CASE("Plan: an instance is built when its image is here, also again after a
     actual.domains[kId] = kOn;
     actual.folders = {kId};
   }
-  CHECK(Plan(desired, actual) == std::vector<Action>{BuildInstance{kId}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{BuildInstance{kId}});
 }
 
 TEST_CASE("Plan: an image that is here but not recorded is fetched again") {
   const Desired desired{{InState(InstanceState::kInitial)}, {{kUrl, /*recorded=*/false}}};
   Actual actual;
   actual.images = {kUrl};
-  CHECK(Plan(desired, actual) == std::vector<Action>{FetchImage{kUrl}, BuildInstance{kId}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{FetchImage{kUrl}, BuildInstance{kId}});
 }
 
 TEST_CASE("Plan: a built instance that runs needs no actions") {
@@ -162,7 +165,7 @@ TEST_CASE("Plan: an instance whose QEMU or host failed is started again") {
   actual.folders = {kId};
   if (GENERATE(true, false)) actual.domains[kId] = kCutOff;
   CHECK(Plan({{InState(InstanceState::kCreated)}, {}}, actual) ==
-        std::vector<Action>{StartInstance{kId}});
+        std::vector<PlannedAction>{StartInstance{kId}});
 }
 
 TEST_CASE("Plan: an interface that was added is plugged in, once there is a domain to plug it in") {
@@ -170,9 +173,9 @@ TEST_CASE("Plan: an interface that was added is plugged in, once there is a doma
   instance.interfaces.resize(2);
   instance.interfaces[1].state = "initial";
   Actual actual;
-  CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{StartInstance{kId}});
+  CHECK(Plan({{instance}, {}}, actual) == std::vector<PlannedAction>{StartInstance{kId}});
   actual.domains[kId] = GENERATE(kOn, kSwitchedOff);
-  CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{PlugInterfaces{kId}});
+  CHECK(Plan({{instance}, {}}, actual) == std::vector<PlannedAction>{PlugInterfaces{kId}});
   instance.interfaces[1].state = "error";
   actual.domains[kId] = kOn;
   CHECK(Plan({{instance}, {}}, actual).empty());
@@ -184,12 +187,12 @@ TEST_CASE("Plan: an instance that its owner or guest switched off stays off") {
   actual.folders = {kId};
   SECTION("seen off for the first time, that is recorded") {
     actual.domains[kId] = kSwitchedOff;
-    CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{RecordPower{kId}});
+    CHECK(Plan({{instance}, {}}, actual) == std::vector<PlannedAction>{RecordPower{kId}});
   }
   SECTION("and that is written down even if it was known to be off") {
     instance.power_state = PowerState::kOff;
     actual.domains[kId] = kSwitchedOff;
-    CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{RecordPower{kId}});
+    CHECK(Plan({{instance}, {}}, actual) == std::vector<PlannedAction>{RecordPower{kId}});
     instance.power_wanted = false;
     CHECK(Plan({{instance}, {}}, actual).empty());
   }
@@ -211,7 +214,7 @@ TEST_CASE("Plan: an instance that runs although its owner wants it off is switch
   Actual actual;
   actual.folders = {kId};
   actual.domains[kId] = kOn;
-  CHECK(Plan({{instance}, {}}, actual) == std::vector<Action>{StopInstance{kId}});
+  CHECK(Plan({{instance}, {}}, actual) == std::vector<PlannedAction>{StopInstance{kId}});
 }
 
 TEST_CASE("Plan: deleted instances are removed, and so are domains and folders without a row") {
@@ -219,15 +222,15 @@ TEST_CASE("Plan: deleted instances are removed, and so are domains and folders w
   SECTION("a row in delete-wait, with or without anything here") {
     if (GENERATE(true, false)) actual.domains[kId] = kOn;
     CHECK(Plan({{InState(InstanceState::kDeleteWait)}, {}}, actual) ==
-          std::vector<Action>{RemoveInstance{kId, /*has_row=*/true}});
+          std::vector<PlannedAction>{RemoveInstance{kId, /*has_row=*/true}});
   }
   SECTION("a domain without a row") {
     actual.domains[kId] = kOn;
-    CHECK(Plan({}, actual) == std::vector<Action>{RemoveInstance{kId, /*has_row=*/false}});
+    CHECK(Plan({}, actual) == std::vector<PlannedAction>{RemoveInstance{kId, /*has_row=*/false}});
   }
   SECTION("a folder without a row") {
     actual.folders = {kId};
-    CHECK(Plan({}, actual) == std::vector<Action>{RemoveInstance{kId, /*has_row=*/false}});
+    CHECK(Plan({}, actual) == std::vector<PlannedAction>{RemoveInstance{kId, /*has_row=*/false}});
   }
 }
 
@@ -238,7 +241,7 @@ TEST_CASE("Plan: a node with a new name keeps the instances that the rows place 
   if (GENERATE(true, false)) actual.domains[kId] = kOn;
   Desired desired;
   desired.placed_elsewhere = {kId};
-  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{stray}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{RemoveInstance{stray}});
 }
 
 TEST_CASE("Plan: a deleted member is removed when its clients have had their time") {
@@ -251,7 +254,7 @@ TEST_CASE("Plan: a deleted member is removed when its clients have had their tim
   CHECK(Plan(desired, actual).empty());
   CHECK(IsWaiting(desired, actual));
   desired.as_of = 105;
-  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{kId, /*has_row=*/true}});
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{RemoveInstance{kId, /*has_row=*/true}});
   CHECK_FALSE(IsWaiting(desired, actual));
 }
 
@@ -263,7 +266,7 @@ TEST_CASE("Plan: without the database, guests are started again and nothing else
   Actual actual;
   actual.folders = {kId, InstanceId("22222222-2222-4222-8222-222222222222")};
   actual.domains[kId] = kCutOff;
-  REQUIRE(Plan(desired, actual) == std::vector<Action>{StartInstance{kId}});
+  REQUIRE(Plan(desired, actual) == std::vector<PlannedAction>{StartInstance{kId}});
 
   SECTION("a group's member waits") { instance.member.group = GroupId("web"); }
   SECTION("an instance without disks waits") { actual.folders.erase(kId); }
@@ -291,7 +294,7 @@ TEST_CASE("Plan: a lost instance first gets its state back, whatever is left of 
   lost.lost_from = GENERATE(InstanceState::kInitial, InstanceState::kCreated);
   Actual actual;
   if (GENERATE(true, false)) actual.domains[kId] = kCutOff;
-  CHECK(Plan({{lost}, {}}, actual) == std::vector<Action>{TakeBackInstance{kId}});
+  CHECK(Plan({{lost}, {}}, actual) == std::vector<PlannedAction>{TakeBackInstance{kId}});
 }
 
 }  // namespace sf::reconcile

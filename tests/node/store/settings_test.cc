@@ -58,7 +58,7 @@ TEST_CASE("Settings: picture.json has the saved ones under their names, and no o
   }
   CHECK(saved == std::set<std::string_view>{"backup_schedule", "database_clients", "default_reach",
                                             "held_addresses", "mesh_encryption", "notifications",
-                                            "public_ports", "saved_at"});
+                                            "public_ports", "saved_at", "sso"});
 }
 
 }  // namespace
