@@ -29,9 +29,10 @@ Result<void> AwaitDiskSnapshot(ApiClient& client, const std::string& device,
       return Fail(Code::kConflict, "the snapshot of {} failed: {}", device,
                   row->error_message.value_or(""));
     if (waited >= client.patience())
-      return Fail(Code::kNotReady,
-                  "the snapshot is not finished after {} s; when it is, run sf label set NAME {}",
-                  client.patience().count(), asked.blob_uuid);
+      return Fail(
+          Code::kNotReady,
+          "the snapshot is not finished after {} s; when it is, run sf image add NAME sf://blob/{}",
+          client.patience().count(), asked.blob_uuid);
     progress->Show("snapshot of " + device, ToString(row->state), row->progress);
     return false;
   };
@@ -60,15 +61,16 @@ Result<std::string> LossOfOldestUnnamed(ApiClient& client, const Target& target)
   const ArtifactView artifact = TRY(client.Call(endpoints::kGetArtifact, {oldest->uuid}));
   if (std::ssize(artifact.blobs) < artifact.max_versions) return "";
   return fmt::format(
-      "This deletes the oldest of the {} unnamed snapshots of {}, taken {} ago. To keep it: sf "
-      "label set NAME {}.",
+      "This deletes the oldest of the {} unnamed snapshots of {}, taken {} ago. To keep its "
+      "data, first run: sf image add NAME sf://blob/{}.",
       artifact.blobs.size(), device, AgeInWords(oldest->created), oldest->blob_uuid);
 }
 
-Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, Style style) {
+Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, const std::string& name,
+                                Style style) {
   if (client.patience().count() == 0)
     return Fail(Code::kInvalid,
-                "--label must wait for the snapshot and cannot be used with --async continue");
+                "saving a disk must wait for its snapshot, so --async continue cannot be used");
   SnapshotRequest request{.thin = Has(given, "thin")};
   if (Has(given, "device")) request.device = Text(given, "device");
   const auto by_device =
@@ -78,8 +80,7 @@ Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, Style
   TRY(AwaitDiskSnapshot(client, by_device.begin()->first, asked));
 
   std::string answer;
-  auto labelled = client.Call(endpoints::kSetLabel, {Text(given, "label")}, {asked.blob_uuid},
-                              {.text = &answer});
+  auto labelled = client.Call(endpoints::kSetLabel, {name}, {asked.blob_uuid}, {.text = &answer});
   TRY(DeleteUnnamedSnapshot(client, asked.artifact_uuid, asked.blob_uuid));
   TRY(std::move(labelled));
   const View image = Record({{"Image", &ArtifactView::source_url},

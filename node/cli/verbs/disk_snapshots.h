@@ -11,8 +11,9 @@ namespace sf::cli {
 /// Serves as Confirmation::loss of SaveDiskAsImage().
 Result<std::string> LossOfOldestUnnamed(ApiClient& client, const Target& target);
 
-/// Runs `sf instance snapshot --label`.
-Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, Style style);
+/// Runs `sf image save` and `sf instance snapshot --label`.
+Result<Outcome> SaveDiskAsImage(ApiClient& client, const Arguments& given, const std::string& name,
+                                Style style);
 
 /// The other snapshots of the disk are versions of the same artifact, and stay.
 Result<void> DeleteUnnamedSnapshot(ApiClient& client, const std::string& artifact,

@@ -8,15 +8,19 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/json_text.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/cli/args/confirmation.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/stored_images.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/verbs/disk_snapshots.h"
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
@@ -151,7 +155,19 @@ Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::s
   return named;
 }
 
+/// NameImage() accepts only disks, so the variables get their name as a label.
+Result<void> AddUefiVariables(ApiClient& client, const std::string& name, const std::string& file) {
+  const ArtifactView upload =
+      TRY(UploadFile(client, file, "nvram-" + MakeUuid(), {.name_space = client.name_space()}));
+  const HeldInterruption held("deleting the upload");
+  auto named = client.Call(endpoints::kSetLabel, {name}, {upload.blob_uuid.value_or("")});
+  DeleteInterimArtifact(client, upload.uuid);
+  TRY(std::move(named));
+  return {};
+}
+
 Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style) {
+  constexpr std::string_view kBlobPrefix = "sf://blob/";
   const std::string& name = Text(given, "name");
   const std::string& source = Text(given, "source");
   const bool is_url = source.find("://") != std::string::npos;
@@ -161,9 +177,27 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
         "invalid source '{}': expected an existing file or a URL (usage: sf image add NAME FILE)",
         source);
   }
+  if (is_url) TRY(CheckLacks(given, {"nvram"}, "requires a local file"));
   TRY(CheckNewImageName(client, name));
-  TRY(is_url ? AddFromUrl(client, name, source) : AddFromFile(client, name, source));
+  if (Has(given, "nvram")) {
+    TRY(AddUefiVariables(client, name, source));
+  } else if (source.starts_with(kBlobPrefix)) {
+    TRY(NameImage(client, name, {.blob_uuid = source.substr(kBlobPrefix.size())}));
+  } else {
+    TRY(is_url ? AddFromUrl(client, name, source) : AddFromFile(client, name, source));
+  }
   return ShowNamed(client, name, style);
+}
+
+Result<Outcome> SaveImage(ApiClient& client, const Arguments& given, Style style) {
+  TRY(CheckNewImageName(client, Text(given, "name")));
+  return SaveDiskAsImage(client, given, Text(given, "name"), style);
+}
+
+Result<Outcome> FetchNewest(ApiClient& client, const Arguments& given, Style /*style*/) {
+  const std::string& url = Text(given, "url");
+  TRY(CheckIsDisk(TRY(FetchImage(client, url)), url));
+  return Outcome{};
 }
 
 /// Returns the UUID of the artifact of `image`, if the namespace may change it.
@@ -178,15 +212,18 @@ Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& imag
   return *image.artifact_uuid;
 }
 
+Result<void> CheckIsNoSnapshot(const ImageView& image) {
+  if (image.kind != ImageKind::kSnapshot) return {};
+  return Fail(Code::kConflict,
+              "{} is a snapshot; find it with sf instance snapshots, and delete it with sf "
+              "instance delete-snapshot",
+              image.name);
+}
+
 Result<void> DeleteNamed(ApiClient& client, const Arguments& given, const std::string& name) {
   const ImageView image = TRY(AskImage(client, name));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
-  if (image.kind == ImageKind::kSnapshot) {
-    return Fail(Code::kConflict,
-                "{} is a snapshot; find it with sf instance snapshots, and delete it with sf "
-                "instance delete-snapshot",
-                name);
-  }
+  TRY(CheckIsNoSnapshot(image));
   const bool is_fetched_again =
       image.kind == ImageKind::kShortName || image.kind == ImageKind::kUrl;
   if (!image.groups.empty() && !is_fetched_again) {
@@ -201,6 +238,58 @@ Result<void> DeleteNamed(ApiClient& client, const Arguments& given, const std::s
 
 Result<Outcome> DeleteImages(ApiClient& client, const Arguments& given, Style /*style*/) {
   for (const std::string& name : All(given, "image")) TRY(DeleteNamed(client, given, name));
+  return Outcome{};
+}
+
+/// Adds what a user needs to choose a version.
+struct ListedVersion : VersionView {
+  double created_at = 0;
+  std::string origin;
+  std::int64_t instance_count = 0;
+};
+
+void ListApiFields(ListedVersion& version, auto field) {
+  ListApiFields(static_cast<VersionView&>(version), field);
+  field("created_at", version.created_at, {});
+  field("origin", version.origin, {});
+  field("instance_count", version.instance_count, {});
+}
+
+Result<std::vector<VersionView>> VersionsOf(ApiClient& client, const ImageView& image) {
+  if (!image.artifact_uuid) return {};
+  return client.Call(endpoints::kListArtifactVersions, {*image.artifact_uuid});
+}
+
+Result<Outcome> ListVersions(ApiClient& client, const Arguments& given, Style style) {
+  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  std::vector<ListedVersion> listed;
+  for (const VersionView& version : TRY(VersionsOf(client, image))) {
+    const BlobView blob = TRY(client.Call(endpoints::kGetBlob, {version.uuid}));
+    listed.push_back({version, blob.fetched_at, TextAt(blob.metadata, kOriginKey),
+                      std::ssize(version.instances)});
+  }
+  const View table = Table({{"VERSION", &VersionView::index},
+                            {"CREATED", &ListedVersion::created_at, Format::kTime},
+                            {"SIZE", &VersionView::size, Format::kBytes},
+                            {"INSTANCES", &ListedVersion::instance_count},
+                            {"ORIGIN", &ListedVersion::origin}});
+  return Outcome{Render(table, style, JsonText(ToApi(listed)))};
+}
+
+Result<Outcome> DeleteVersion(ApiClient& client, const Arguments& given, Style /*style*/) {
+  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  const std::string artifact = TRY(OwnArtifactOf(client, image));
+  TRY(CheckIsNoSnapshot(image));
+  // Deleting the last version deletes the image, which sf image delete asks about if a group needs
+  // it.
+  if (image.versions == 1)
+    return Fail(Code::kConflict, "{} has only one version; use sf image delete", image.name);
+  const std::string& version = Text(given, "version");
+  const auto deleted = client.Call(endpoints::kDeleteArtifactVersion, {artifact, version});
+  if (!deleted && deleted.error().code == Code::kNotFound)
+    return Fail(Code::kNotFound, "{0} has no version {1}; see sf image versions {0}", image.name,
+                version);
+  TRY(deleted);
   return Outcome{};
 }
 
@@ -260,6 +349,20 @@ Verb ImageVerb(std::string_view name, const endpoints::Operation& endpoint, std:
   return verb;
 }
 
+Verb SaveVerb() {
+  Verb verb =
+      ImageVerb("save", endpoints::kTakeSnapshot, "Save a disk of an instance as an image.",
+                "save golden web1",
+                {{"name", "name of the image"},
+                 {"instance", "its name or UUID"},
+                 {"-d,--device", "the disk, such as vdc (default: the first)"},
+                 {"--thin", "store only the differences from the disk's image", {}, Type::kSwitch},
+                 Hidden(YesFlag())},
+                &SaveImage);
+  verb.confirmation = {.loss = &LossOfEach<&LossOfOldestUnnamed>, .binds_scripts = true};
+  return verb;
+}
+
 }  // namespace
 
 Noun ImageNoun() {
@@ -275,7 +378,17 @@ Noun ImageNoun() {
        ImageVerb("add", endpoints::kAddImage,
                  "Add an image from a file or URL. If the name exists, this adds a new version.",
                  "add mine disk.qcow2",
-                 {{"name", "name of the image"}, {"source", "a file, or a URL"}}, &AddImage),
+                 {{"name", "name of the image"},
+                  {"source", "a file, a URL, or the sf://blob/UUID of an unnamed snapshot"},
+                  {"--nvram",
+                   "the file has UEFI variables, for --nvram-template label:NAME",
+                   {},
+                   Type::kSwitch}},
+                 &AddImage),
+       SaveVerb(),
+       ImageVerb("fetch", endpoints::kCacheArtifact,
+                 "Fetch the newest file of a URL or a short name before an instance needs it.",
+                 "fetch debian:13", {{"url", "a URL, or a short name"}}, &FetchNewest),
        ImageVerb("delete", endpoints::kDeleteArtifact, "Delete images. Instances keep their disks.",
                  "delete mine",
                  {{"image", "names, as in sf image list", {}, Type::kMany},
@@ -284,6 +397,13 @@ Noun ImageNoun() {
                    {},
                    Type::kSwitch}},
                  &DeleteImages),
+       ImageVerb("versions", endpoints::kListArtifactVersions,
+                 "List the versions of an image, oldest first.", "versions mine", {kImageName},
+                 &ListVersions),
+       ImageVerb("delete-version", endpoints::kDeleteArtifactVersion,
+                 "Delete a version of an image. The newest remaining one is then used.",
+                 "delete-version mine 2",
+                 {kImageName, {"version", "its number, as in sf image versions"}}, &DeleteVersion),
        ImageVerb("share", endpoints::kShareArtifact,
                  "Share a system image with all namespaces, or a parent's image with its children. "
                  "Its older versions stay private.",

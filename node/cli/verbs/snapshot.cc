@@ -94,6 +94,10 @@ Result<Outcome> Schedule(ApiClient& client, const Arguments& given, Style style)
   return ScheduleSnapshots(client, Text(given, "instance"), request, style);
 }
 
+Result<Outcome> SaveAsLabel(ApiClient& client, const Arguments& given, Style style) {
+  return SaveDiskAsImage(client, given, Text(given, "label"), style);
+}
+
 Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
   if (Has(given, "snapshot"))
     TRY(CheckLacks(given, {"name"}, "cannot be used with a snapshot name argument"));
@@ -101,7 +105,7 @@ Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
     if (TypedName(given))
       return Fail(Code::kInvalid,
                   "--label cannot be used with a snapshot name, because it makes an image");
-    verb.run = &SaveDiskAsImage;
+    verb.run = &SaveAsLabel;
     verb.confirmation = {.loss = &LossOfEach<&LossOfOldestUnnamed>, .binds_scripts = true};
     return CheckLacks(given, {"all", "keep", "every"},
                       "cannot be used with --label, which makes an image of one disk");
@@ -113,7 +117,7 @@ Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
                    "requires a snapshot name: sf instance snapshot INSTANCE NAME --keep N"));
   }
   return CheckLacks(given, {"device", "thin", "delete-snapshot-after-label"},
-                    "requires --label, because a snapshot has all disks");
+                    "requires --label, because a snapshot has all disks; see sf image save");
 }
 
 }  // namespace
@@ -131,8 +135,10 @@ Verb SnapshotVerb() {
         "7)",
         {},
         Type::kNumber},
-       {"-l,--label", "instead, save one disk as an image with this name"},
-       {"-d,--device", "with --label: that disk, such as vdc (default: the first)"},
+       Hidden<Parameter>(
+           {"-l,--label", "instead, save one disk as an image, as sf image save does"}),
+       Hidden<Parameter>(
+           {"-d,--device", "with --label: that disk, such as vdc (default: the first)"}),
        Hidden<Parameter>({"--thin",
                           "with --label: store only the differences from the disk's image",
                           {},

@@ -177,6 +177,53 @@ class ImageNames(SfTest):
         self.assertIn("similar names: debian:12, debian:13\n", self.fails(
             REFUSED, "instance", "create", "box", "debian:11", "-I", ""))
 
+    def test_a_disk_or_an_unnamed_snapshot_becomes_an_image(self):
+        box = self.client.create("box", self.empty, disk=[{"size": 1}, {"size": 2}])["uuid"]
+        self.client.wait(box, "created")
+        self.fails(USAGE, "image", "save", "debian:13", "box")
+        for name, flags in (("first", []), ("second", ["--device", "vdc"])):
+            self.warns("may be missing recent writes", "image", "save", name, "box", *flags)
+        self.assertEqual([1 << 30, 2 << 30], [self.listed()[name]["disk_size"] for name in ("first", "second")])
+        self.assertEqual([], json.loads(self.sf("--json", "instance", "snapshots", "box")))
+
+        oldest, _, _ = (self.client.take_unnamed_snapshot(box)["blob_uuid"] for _ in range(3))
+        self.assertIn(f"sf image add NAME sf://blob/{oldest}", self.fails(REFUSED, "image", "save", "third", "box"))
+        self.sf("image", "add", "kept", f"sf://blob/{oldest}")
+        self.warns("may be missing recent writes", "image", "save", "third", "box", "--yes")
+        self.assertEqual(oldest, self.listed()["kept"]["blob_uuid"])
+        self.fails(NOT_FOUND, "image", "add", "stolen", f"sf://blob/{oldest}", client=self.new_namespace())
+
+    def test_fetch_gets_the_newest_file_of_a_url(self):
+        for _ in range(2):
+            content = pathlib.Path(self.file()).read_bytes()
+            url = self.offer("changing.qcow2", content)
+            self.assertEqual("", self.sf("image", "fetch", url))
+            self.assertEqual(content, self.client.request("GET", f"/blobs/{self.listed()[url]['blob_uuid']}/data").data)
+        self.assertIn("is not a disk image", self.fails(REFUSED, "image", "fetch", self.offer("text", b"<html>")))
+
+    def test_deleting_the_newest_version_goes_back_to_the_one_before(self):
+        first, _ = (json.loads(self.sf("--json", "image", "add", "mine", self.file()))["blob_uuid"] for _ in range(2))
+        row = r" +20\d\d-\d\d-\d\d \S+ +\d.*B +0 +file \S+\n"
+        self.assertRegex(self.sf("image", "versions", "mine"),
+                         rf"\AVERSION +CREATED +SIZE +INSTANCES +ORIGIN\n1{row}2{row}\Z")
+        self.assertIn("mine has no version 9", self.fails(NOT_FOUND, "image", "delete-version", "mine", "9"))
+        self.assertEqual([], json.loads(self.sf("--json", "image", "versions", "debian:13")))
+        self.sf("image", "delete-version", "mine", "2")
+        self.assertIn("use sf image delete", self.fails(REFUSED, "image", "delete-version", "mine", "1"))
+        self.assertEqual(first, self.blob_of_disk("mine"))
+
+    def test_uefi_variables_get_a_name_although_they_are_no_disk(self):
+        (variables := self.here / "vars.fd").write_bytes(f"variables of {self.client.namespace}".encode())
+        self.assertIn("is not a disk image", self.fails(REFUSED, "image", "add", "vars", str(variables)))
+        self.fails(USAGE, "image", "add", "vars", self.offer("vars.fd", b"variables"), "--nvram")
+        self.sf("image", "add", "vars", str(variables), "--nvram")
+        label, = (one for one in self.client.call("GET", "/artifacts") if one["namespace"] == self.client.namespace)
+        self.assertEqual(f"sf://label/{self.client.namespace}/vars", label["source_url"])
+        self.assertEqual(variables.read_bytes(), self.client.request("GET", f"/blobs/{label['blob_uuid']}/data").data)
+        self.client.call("POST", "/instances", {"name": "box", "cpus": 1, "memory": 128, "disk": [{"size": 1}],
+                                                "uefi": True, "nvram_template": "label:vars", "dry_run": True})
+        self.sf("image", "delete", "vars")
+
     def test_a_group_keeps_the_image_that_it_found_and_rm_names_it(self):
         self.sf("artifact", "upload", self.file(), "base")
         request = {"name": "web", "instance": {"image": "base", "memory": 64, "network": [], "spare_disk": 0}}

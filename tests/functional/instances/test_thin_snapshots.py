@@ -83,6 +83,15 @@ class ThinSnapshots(ThreeNodes, SfTest):
         content = self.nodes[2].bed.run("h3", "qemu-io", "-U", "-r", "-f", "qcow2", "-c", "read -v 700 4", str(disk))
         self.assertIn("thin", content)
 
+    def test_a_saved_image_is_thin_on_request(self):
+        uuid = self.create("saved", cluster().images.offer("/thin/saved.qcow2", disk_images.qcow2("2M")))
+        self.here.call("POST", f"/instances/{uuid}/poweroff")
+        base = self.here.show(uuid)["disks"][0]["blob_uuid"]
+        for name, flags, below in (("full", [], None), ("thin", ["--thin"], base)):
+            self.sf("image", "save", name, "saved", *flags)
+            blob = self.here.call("GET", f"/images/{name}")["blob_uuid"]
+            self.assertEqual(below, self.here.call("GET", f"/blobs/{blob}")["depends_on"])
+
     def test_several_running_disks_are_copied_in_full(self):
         empty = cluster().images.offer("/thin/empty.qcow2", disk_images.qcow2())
         uuid = self.create("two", None, disk=[{"base": empty}, {"base": empty}, {"size": 1}])
