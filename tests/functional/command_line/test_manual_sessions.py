@@ -199,7 +199,7 @@ class Sessions(ThreeNodes):
 
     @slow
     def test_instances(self):
-        self.prepare()
+        self.prepare(boots=True)
         self.follow(manual.page("instances.md"))
 
     @slow
@@ -218,11 +218,6 @@ class Sessions(ThreeNodes):
         self.assertEqual(b"\x89PNG", (self.folder / "db.png").read_bytes()[:4])
 
     @slow
-    def test_scripting(self):
-        self.prepare(boots=True)
-        self.follow(manual.page("scripting.md"))
-
-    @slow
     def test_run(self):
         self.prepare(boots=True)
         self.follow(manual.page("ci.md"))
@@ -236,13 +231,13 @@ class Sessions(ThreeNodes):
     @slow
     def test_snapshots_and_publishing(self):
         self.prepare("sf instance create box tiny && sf --async block instance execute box true")
-        self.follow(manual.page("snapshots.md"))
+        self.follow(manual.page("snapshots.md").replace(manual.section("A service with data"), ""))
         self.follow(manual.page("publishing.md"))
 
     @slow
     def test_a_service_with_data(self):
         self.prepare()
-        self.follow(manual.page("a-service-with-data.md"))
+        self.follow(manual.section("A service with data"))
 
     @slow
     def test_networks(self):
@@ -259,11 +254,11 @@ class Sessions(ThreeNodes):
     def test_sharing(self):
         self.forget_namespaces("ops", "team1")
         self.addCleanup(self.type, "sf namespace default-reach internet")
-        self.follow(manual.page("sharing.md"))
+        self.follow(manual.page("sharing.md").partition("\n## Delegating namespaces\n")[0])
 
     def test_delegation(self):
         self.prepare()
-        self.follow_as_tenant(manual.page("delegation.md"), "Giving a budget", "net101")
+        self.follow_as_tenant(manual.chapter("Delegating namespaces"), "Giving a budget", "net101")
 
     @slow
     def test_a_class(self):
@@ -273,7 +268,7 @@ class Sessions(ThreeNodes):
     @slow
     def test_a_team(self):
         self.prepare("ssh-keygen -qt ed25519 -N '' -C bob -f bob", boots=True)
-        self.follow_as_tenant(manual.page("teams.md"), "Inviting the team", "dev")
+        self.follow_as_tenant(manual.chapter("Development VMs for a team"), "Inviting the team", "dev")
 
     def test_watching_and_draining(self):
         self.keep_role_from(self.nodes[2])  # Otherwise the role would be moving during "sf status".
@@ -283,6 +278,7 @@ class Sessions(ThreeNodes):
         self.follow(draining)
         self.type("sf instance delete box")
         self.follow(manual.page("operating.md").replace(draining, ""))
+        self.follow(manual.page("people.md"))
 
     @slow
     def test_a_failure(self):
@@ -303,6 +299,7 @@ class Sessions(ThreeNodes):
     # ---- reference -------------------------------------------------------------------------------
 
     def test_reference(self):
+        self.prepare()
         self.follow(manual.page("sf.md"))
         self.follow(manual.page("api.md"))
         self.follow(manual.page("options.md"))

@@ -30,15 +30,20 @@ def page(name):
     return (ROOT / "docs" / name).read_text()
 
 
-def section(heading):
-    """The text below a heading, up to the next one, whichever page it is on."""
+def section(heading, marks="#+"):
+    """The text below a heading, up to the next one, whichever page it is on. Only headings with `marks` count."""
     found = []
     for path in (ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))):
-        parts = re.split(r"(?m)^#+ (.*)\n", path.read_text())
+        parts = re.split(rf"(?m)^{marks} (.*)\n", path.read_text())
         found += [text for title, text in zip(parts[1::2], parts[2::2]) if title == heading]
     if len(found) != 1:
         raise AssertionError(f"the manual has the heading '{heading}' {len(found)} times, and not once")
     return found[0]
+
+
+def chapter(heading):
+    """A section of the second level, with the sections below it."""
+    return section(heading, "##")
 
 
 def unindented(block):
