@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/store/cache/node_use.h"
 #include "node/store/records.h"
@@ -77,21 +78,38 @@ Result<void> ParseSections(const json& text, Picture& picture) {
   return {};
 }
 
-Result<void> ApplyRecords(const json& text, Picture& picture) {
-  for (const json& uuid : text.value("removed_instances", json::array()))
-    picture.instances.erase(InstanceId(uuid.get<std::string>()));
-  for (const json& uuid : text.value("removed_networks", json::array()))
-    picture.networks.erase(NetworkId(uuid.get<std::string>()));
-  for (const json& one : text.at("instances")) {
-    const auto kept =
-        std::make_shared<const Kept<Instance>>(TRY(Decoded<Instance>(one, "an instance")));
-    picture.instances[kept->uuid] = kept;
-  }
-  for (const json& one : text.at("networks")) {
-    const auto kept = std::make_shared<const Kept<Network>>(TRY(ParseNetwork(one)));
-    picture.networks[kept->uuid] = kept;
-  }
+Result<void> AddInstance(const json& text, Picture& picture) {
+  const auto kept =
+      std::make_shared<const Kept<Instance>>(TRY(Decoded<Instance>(text, "an instance")));
+  picture.instances[kept->uuid] = kept;
   return {};
+}
+
+Result<void> AddNetwork(const json& text, Picture& picture) {
+  const auto kept = std::make_shared<const Kept<Network>>(TRY(ParseNetwork(text)));
+  picture.networks[kept->uuid] = kept;
+  return {};
+}
+
+/// Applies the instances and networks of `line` to `picture`, and returns its other sections. The
+/// parser drops each record at once, because a JSON tree of all would double the node's memory.
+Result<json> ApplyRecords(std::string_view line, Picture& picture) {
+  std::string section;
+  Result<void> added;
+  json sections = json::parse(line, [&](int depth, json::parse_event_t event, const json& value) {
+    if (depth == 1 && event == json::parse_event_t::key) section = value.get<std::string>();
+    const bool ends_object = depth == 2 && event == json::parse_event_t::object_end;
+    if (!ends_object || (section != "instances" && section != "networks")) return true;
+    if (added)
+      added = section == "instances" ? AddInstance(value, picture) : AddNetwork(value, picture);
+    return false;
+  });
+  TRY(added);
+  for (const json& uuid : sections.value("removed_instances", json::array()))
+    picture.instances.erase(InstanceId(uuid.get<std::string>()));
+  for (const json& uuid : sections.value("removed_networks", json::array()))
+    picture.networks.erase(NetworkId(uuid.get<std::string>()));
+  return sections;
 }
 
 /// Removes a hash, `separator` and a line from `text`. Returns the line if it fits the hash.
@@ -106,21 +124,18 @@ std::optional<std::string_view> TakeCheckedLine(std::string_view& text, char sep
   return line;
 }
 
-std::string ToCheckedLine(const json& value, char separator) {
-  const std::string line = value.dump(-1, ' ', false, json::error_handler_t::replace);
+std::string ToCheckedLine(const std::string& line, char separator) {
   return HexDigest(line, kHashBytes) + separator + line + "\n";
 }
 
 Result<Picture> ParseLines(std::string_view text) {
   const auto whole = TakeCheckedLine(text, '\n');
   if (!whole) return Fail(Code::kCorrupt, "its hash does not fit");
-  json sections = json::parse(*whole);
   Picture picture;
-  TRY(ApplyRecords(sections, picture));
+  json sections = TRY(ApplyRecords(*whole, picture));
   while (const auto line = TakeCheckedLine(text, ' ')) {
-    const json changes = json::parse(*line);
-    TRY(ApplyRecords(changes, picture));
-    sections.update(changes);
+    const json changed = TRY(ApplyRecords(*line, picture));
+    sections.update(changed);
   }
   if (!text.empty()) return Fail(Code::kCorrupt, "the hash of a change does not fit");
   TRY(ParseSections(sections, picture));
@@ -171,22 +186,32 @@ json LastingFactsOf(std::vector<NodeRecord> nodes) {
   return Encoded(nodes);
 }
 
+/// Returns the JSON members for the new, changed and removed records of one kind. It converts one
+/// record at a time, for the same reason as ApplyRecords().
 template <class Map>
-void AddChangedRecords(const Map& before, const Map& after, const std::string& kind, json& text) {
-  text[kind] = json::array();
+std::string ChangedRecordsToText(const Map& before, const Map& after, std::string_view kind) {
+  std::string records;
+  json removed = json::array();
   for (const auto& id : after.ChangedSince(before)) {
     if (after.contains(id)) {
-      text[kind].push_back(RecordToJson(*after.at(id)));
+      records += (records.empty() ? "" : ",") + JsonText(RecordToJson(*after.at(id)));
     } else {
-      text["removed_" + kind].push_back(id.value);
+      removed.push_back(id.value);
     }
   }
+  std::string text = fmt::format(R"("{}":[{}])", kind, records);
+  if (!removed.empty()) text += fmt::format(R"(,"removed_{}":{})", kind, JsonText(removed));
+  return text;
 }
 
-json WithChangedRecords(json text, const Picture& before, const Picture& after) {
-  AddChangedRecords(before.instances, after.instances, "instances", text);
-  AddChangedRecords(before.networks, after.networks, "networks", text);
-  return text;
+/// Returns a JSON object with `sections` and the records that differ.
+std::string WithChangedRecords(const json& sections, const Picture& before, const Picture& after) {
+  std::string members;
+  for (const auto& [name, section] : sections.items())
+    members += fmt::format("{}:{},", JsonText(name), JsonText(section));
+  return fmt::format("{{{}{},{}}}", members,
+                     ChangedRecordsToText(before.instances, after.instances, "instances"),
+                     ChangedRecordsToText(before.networks, after.networks, "networks"));
 }
 
 }  // namespace
@@ -203,7 +228,7 @@ std::string ChangesToText(const Picture& before, const Picture& after) {
     if (sections.at(name) == section) sections.erase(name);
   }
   if (LastingFactsOf(before.nodes) == LastingFactsOf(after.nodes)) sections.erase("nodes");
-  return ToCheckedLine(WithChangedRecords(std::move(sections), before, after), ' ');
+  return ToCheckedLine(WithChangedRecords(sections, before, after), ' ');
 }
 
 Result<Picture> ParsePicture(std::string_view text) {
