@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
-set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "At -O3 g++ 12 takes parts of strings for uninitialised.")
+cmake_minimum_required(VERSION 4.4)
+set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "As Debian builds its packages")
 project(shakenfist VERSION 0.7.0 LANGUAGES CXX
         DESCRIPTION "A deliberately minimal cloud: one daemon, libvirt, VXLAN and MySQL")
 include(node/package/version.cmake)
+include(node/package/compiler.cmake)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # There are none, and the scan would read each file twice.
 set(CMAKE_CXX_EXTENSIONS ON) # TRY in node/base/result.h is a GNU statement expression.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
@@ -15,17 +17,16 @@ endif()
 
 set(SF_SANITIZE "" CACHE STRING "Sanitizers for every target: empty, or as in the presets asan and tsan")
 if(SF_SANITIZE)
-  # With a sanitizer, g++ 12 reports uninitialised variables in libstdc++'s own <regex>.
+  # With a sanitizer, g++ reports uninitialised variables in libstdc++'s own <regex>.
   add_compile_options(-fsanitize=${SF_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all
                       $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   add_link_options(-fsanitize=${SF_SANITIZE})
 endif()
 
-# The flags of Debian 13's dpkg-buildflags with hardening=+all. Debian's compiler makes PIE by default.
+# The flags of Debian 13's dpkg-buildflags with hardening=+all. The compiler makes PIE by default.
 if(CMAKE_BUILD_TYPE MATCHES "Rel")
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -Wformat -Werror=format-security
-                      # For arm64, clang has this flag only since version 18.
-                      $<$<OR:$<CXX_COMPILER_ID:GNU>,$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>>:-fstack-clash-protection>
+                      $<$<NOT:$<PLATFORM_ID:Darwin>>:-fstack-clash-protection>
                       $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},aarch64>:-mbranch-protection=standard>
                       $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-fcf-protection>)
   add_link_options($<$<NOT:$<PLATFORM_ID:Darwin>>:LINKER:-z,relro,-z,now>)
@@ -35,12 +36,6 @@ find_program(SF_CCACHE ccache)
 if(SF_CCACHE)
   # Without the sloppiness, ccache ignores files with a precompiled header. The depend mode saves preprocessing.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${SF_CCACHE})
-endif()
-
-option(SF_PREFER_LLD "Link with lld if it is installed: it is several times quicker")
-find_program(lld ld.lld NO_CACHE)
-if(SF_PREFER_LLD AND lld AND NOT CMAKE_CROSSCOMPILING)
-  add_link_options(-fuse-ld=lld)
 endif()
 
 find_package(CLI11 REQUIRED)
@@ -81,9 +76,7 @@ target_include_directories(sf_options INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(sf_options INTERFACE -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 # Parsers compare characters as signed numbers. On arm64, char has no sign by default.
 target_compile_options(sf_options INTERFACE -fsigned-char)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22)
-  target_compile_options(sf_options INTERFACE -Wno-c2y-extensions) # TRY uses __COUNTER__.
-endif()
+target_compile_options(sf_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>) # TRY uses __COUNTER__.
 
 # Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
 # them, so a compiler cache would find nothing in another one. These consist of system headers only.
@@ -99,8 +92,8 @@ function(sf_precompile name)
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${path})
   target_link_libraries(${name} PRIVATE sf_options fmt::fmt)
   target_compile_options(${name} PRIVATE -w -fpch-instantiate-templates "SHELL:-Xclang -fno-pch-timestamp")
-  foreach(common algorithm chrono condition_variable deque filesystem fstream future set sstream thread variant
-                 fmt/format.h nlohmann/json.hpp tl/expected.hpp ${ARGN})
+  foreach(common algorithm chrono condition_variable deque expected filesystem fstream future set sstream thread
+                 variant fmt/format.h nlohmann/json.hpp ${ARGN})
     target_compile_options(${name} PRIVATE "SHELL:-include ${common}")
   endforeach()
   add_custom_target(${name}_ready DEPENDS ${name}) # Ninja would not wait for the library itself.

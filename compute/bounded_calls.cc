@@ -26,7 +26,7 @@ Result<void> BoundedCalls::Begin(std::function<void()> body) {
   return {};
 }
 
-tl::unexpected<Error> BoundedCalls::GivenUp(const std::string& key) const {
+std::unexpected<Error> BoundedCalls::GivenUp(const std::string& key) const {
   return Fail(Code::kUnavailable, "no answer within {} s ({}); the request may still take effect",
               std::chrono::duration<double>(patience_).count(), key);
 }

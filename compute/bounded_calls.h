@@ -74,7 +74,7 @@ class BoundedCalls {
   };
 
   static Result<void> Begin(std::function<void()> body);
-  tl::unexpected<Error> GivenUp(const std::string& key) const;
+  std::unexpected<Error> GivenUp(const std::string& key) const;
 
   const std::size_t most_abandoned_;
   const std::chrono::milliseconds patience_;

@@ -28,7 +28,7 @@ bool HasCpuInCgroupV1(const std::filesystem::path& own_cgroups) {
   std::ifstream file(own_cgroups);
   for (std::string id, controllers, path;
        std::getline(std::getline(std::getline(file, id, ':'), controllers, ':'), path);) {
-    if (fmt::format(",{},", controllers).find(",cpu,") != std::string::npos) return true;
+    if (fmt::format(",{},", controllers).contains(",cpu,")) return true;
   }
   return false;
 }

@@ -122,7 +122,7 @@ json PciePorts(const DomainSpec& spec) {
 }
 
 std::string_view MissingSections(const DomainSpec& spec, const std::string& xml) {
-  const auto lacks = [&xml](std::string_view text) { return xml.find(text) == xml.npos; };
+  const auto lacks = [&xml](std::string_view text) { return !xml.contains(text); };
   if (spec.architecture == Architecture::kArm64 && lacks("<gic"))
     return "{{#arm64}} and {{#amd64}}, and the value {{kernel_architecture}}";
   if (!spec.pci_devices.empty() && lacks("<hostdev "))
@@ -284,7 +284,7 @@ Result<void> CheckDomainTemplate(const Templates& templates, Architecture archit
   TRY(DomainXml(least, templates));
   const std::string xml = TRY(DomainXml(most, templates));
   // In a copy of the template from before there were taps, guests could send without rules.
-  if (xml.find("dev='" + most.interfaces[0].tap + "' managed='no'") == std::string::npos) {
+  if (!xml.contains("dev='" + most.interfaces[0].tap + "' managed='no'")) {
     return Fail(Code::kInvalid,
                 "template domain.xml: each interface must have <target dev='{{{{tap}}}}' "
                 "managed='no'/>, the device that filters the guest's traffic");

@@ -86,7 +86,7 @@ Result<DomainState> StateOf(virDomainPtr domain) {
 /// whether it still waits for that, but its status file does.
 Result<bool> AwaitsRebootOf(virDomainPtr domain) {
   const auto status = ReadWhole(fmt::format("/run/libvirt/qemu/{}.xml", virDomainGetName(domain)));
-  return status && status->find("<fakereboot/>") != std::string::npos;
+  return status && status->contains("<fakereboot/>");
 }
 
 /// Starts a domain that is off. If an older release has defined it, first adds its display.
@@ -122,14 +122,14 @@ bool LostQemu() {
 Result<void> Change(LibvirtLink& link, const InstanceId& id, const PowerChange& change) {
   const auto work = [id, change](virDomainPtr domain) -> Result<void> {
     const Power power = TRY(StateOf(domain)).power;
-    if (std::ranges::count(change.done, power) > 0) return {};
-    if (std::ranges::count(change.from, power) == 0) {
+    if (std::ranges::contains(change.done, power)) return {};
+    if (!std::ranges::contains(change.from, power)) {
       return Fail(Code::kConflict, "instance {} is {}: it cannot be {}", id, ToString(power),
                   change.verb);
     }
     if (change.act(domain) == 0) return {};
     auto failure = LibvirtFailure("instance {} could not be {}", id, change.verb);
-    if (LostQemu()) failure.value().code = Code::kUnavailable;
+    if (LostQemu()) failure.error().code = Code::kUnavailable;
     return failure;
   };
   if (change.starts_qemu) return link.CallToStart(id, link.OnDomain(id, work));
@@ -146,7 +146,7 @@ Result<void> Attach(virDomainPtr domain, const std::string& mac, const std::stri
                     bool running) {
   const TextHandle description(virDomainGetXMLDesc(domain, running ? 0 : VIR_DOMAIN_XML_INACTIVE));
   if (!description) return LibvirtFailure("a domain could not be read");
-  if (std::string_view(description.get()).find(mac) != std::string_view::npos) return {};
+  if (std::string_view(description.get()).contains(mac)) return {};
   const unsigned where = running ? VIR_DOMAIN_AFFECT_LIVE : VIR_DOMAIN_AFFECT_CONFIG;
   const std::string nic = running ? WithPermittedDriver(text, description.get()) : text;
   if (virDomainAttachDeviceFlags(domain, nic.c_str(), where) < 0) {
@@ -220,7 +220,7 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
       const TextHandle before(virDomainGetXMLDesc(present->get(), VIR_DOMAIN_XML_INACTIVE));
       if (before) text = WithNicsAsIn(std::move(text), before.get());
     } else if (present.error().code != Code::kNotFound) {
-      return tl::unexpected(present.error());
+      return std::unexpected(present.error());
     }
     if (!HasRoomForNativeIo()) {
       log::Warn("its disks use threads, because fs.aio-max-nr is nearly reached instance={}", id);
@@ -236,7 +236,7 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
       started = DefineAndCreate(connection, id, text);
     }
     // A disk may not allow native I/O for other reasons.
-    if (started || started.error().message.find("native") == std::string::npos) return started;
+    if (started || !started.error().message.contains("native")) return started;
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };

@@ -27,7 +27,7 @@ namespace {
 constexpr char kQemuUser[] = "libvirt-qemu";
 constexpr std::chrono::milliseconds kKillGrace{500};
 
-tl::unexpected<Error> SystemFailure(std::string_view what) {
+std::unexpected<Error> SystemFailure(std::string_view what) {
   return Fail(Code::kUnavailable, "{}: {}", what, std::strerror(errno));
 }
 

@@ -31,7 +31,7 @@ Result<ConnectionHandle> LibvirtLink::Connection() {
   const std::lock_guard lock(mutex_);
   if (!connection_) connection_.reset(virConnectOpen(uri_.c_str()));
   if (!connection_) {
-    return Fail(Code::kUnavailable, "{}", LibvirtFailure("cannot connect").value().message);
+    return Fail(Code::kUnavailable, "{}", LibvirtFailure("cannot connect").error().message);
   }
   return Share(connection_);
 }

@@ -57,7 +57,7 @@ inline Code ToCode(const virError& error) {
 
 /// The last error of this thread after a failed libvirt call. `what` names the failed action.
 template <class... Args>
-tl::unexpected<Error> LibvirtFailure(fmt::format_string<Args...> what, Args&&... args) {
+std::unexpected<Error> LibvirtFailure(fmt::format_string<Args...> what, Args&&... args) {
   const virError* error = virGetLastError();
   const bool known = error != nullptr && error->message != nullptr;
   return Fail(known ? ToCode(*error) : Code::kInternal, "{}: {}",

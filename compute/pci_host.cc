@@ -127,7 +127,7 @@ bool CanBeReset(const fs::path& folder, const std::vector<fs::path>& group,
   std::error_code ignored;
   const std::string parent = fs::canonical(folder, ignored).parent_path().filename();
   return !parent.starts_with("pci") && std::ranges::all_of(all, [&](const fs::path& other) {
-    return BusOf(other) != BusOf(folder) || std::ranges::count(group, other) > 0;
+    return BusOf(other) != BusOf(folder) || std::ranges::contains(group, other);
   });
 }
 

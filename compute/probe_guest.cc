@@ -22,7 +22,7 @@ namespace {
 /// KVM has had only this version since Linux 2.6.22.
 constexpr int kApiVersion = 12;
 
-tl::unexpected<Error> CallFailure(std::string_view what) {
+std::unexpected<Error> CallFailure(std::string_view what) {
   return Fail(Code::kUnavailable, "{}: {}", what, std::strerror(errno));
 }
 

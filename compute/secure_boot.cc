@@ -31,8 +31,8 @@ std::string EnrolledVariablesIn(const std::string& descriptor) {
 bool HasOnlyOldCertificates(const std::filesystem::path& variables) {
   // Certificates are stored as DER, which has their names as plain text.
   const std::string bytes = ReadWhole(variables).value_or("");
-  return bytes.find("Microsoft Windows Production PCA 2011") != std::string::npos &&
-         bytes.find("Windows UEFI CA 2023") == std::string::npos;
+  return bytes.contains("Microsoft Windows Production PCA 2011") &&
+         !bytes.contains("Windows UEFI CA 2023");
 }
 
 std::optional<std::filesystem::path> FindSecureBootVariables() {
@@ -42,7 +42,7 @@ std::optional<std::filesystem::path> FindSecureBootVariables() {
     for (const auto& path : ListFolder(folder)) descriptors[path.filename()] = path;
   }
   for (const auto& [name, path] : descriptors) {
-    const std::string variables = EnrolledVariablesIn(ReadWhole(path).value_or(""));
+    std::string variables = EnrolledVariablesIn(ReadWhole(path).value_or(""));
     if (!variables.empty()) return variables;
   }
   return std::nullopt;

@@ -301,7 +301,7 @@ void Gossip::Confirm(const NodeId& name, Time now) {
   const Member& accused = *membership_.Find(name);
   if (accused.said.witnesses.size() >= kEnoughWitnesses || prober_.IsProbing(name)) return;
   const auto confirmers = membership_.ring().Confirmers(accused, config_.confirmers);
-  if (std::ranges::find(confirmers, &self()) != confirmers.end()) SendPing(accused, now);
+  if (std::ranges::contains(confirmers, &self())) SendPing(accused, now);
 }
 
 // ---- one name, two nodes --------------------------------------------------------------------

@@ -85,7 +85,7 @@ inline bool IsSilent(const Statement& said) {
 /// it frozen, so one refused connection outweighs all accepted ones.
 inline bool IsFrozen(const Statement& said) {
   const auto found = [&said](Evidence evidence) {
-    return std::ranges::find(said.witnesses, evidence, &Witness::evidence) != said.witnesses.end();
+    return std::ranges::contains(said.witnesses, evidence, &Witness::evidence);
   };
   return found(Evidence::kFrozen) && !found(Evidence::kGone);
 }

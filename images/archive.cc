@@ -107,8 +107,8 @@ struct Output {
     TRY(EnsureRoomUpTo(written += bytes.size(), plain.limit, granted, room));
     return file.WriteAt(offset, bytes);
   }
-  tl::unexpected<Error> Broken(archive* handle) const {
-    if (plain.error) return tl::unexpected(*plain.error);
+  std::unexpected<Error> Broken(archive* handle) const {
+    if (plain.error) return std::unexpected(*plain.error);
     const std::string reason = Reason(handle);
     if (reason.starts_with("Unsupported ZIP compression method")) {
       return Fail(Code::kInvalid,
@@ -321,7 +321,7 @@ Result<std::optional<std::uint64_t>> UnpackGrowing(const std::shared_ptr<Growing
   auto unpacked = Unpack(handle.get(), opened, destination, limit, stop, room);
   // The download may start again after libarchive has read the first one.
   TRY(growing->AwaitEnd());
-  if (source.error) return tl::unexpected(*source.error);
+  if (source.error) return std::unexpected(*source.error);
   return unpacked;
 }
 

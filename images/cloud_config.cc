@@ -35,7 +35,7 @@ std::size_t IndentOf(std::string_view line) {
 bool IsTolerated(std::string_view text, const yaml_parser_t& parser) {
   if (parser.error != YAML_SCANNER_ERROR && parser.error != YAML_PARSER_ERROR) return true;
   const std::string_view problem = parser.problem;
-  if (std::ranges::count(kTolerated, problem) > 0) return true;
+  if (std::ranges::contains(kTolerated, problem)) return true;
   // In PyYAML, the text of a block scalar may begin with a tab.
   return problem.ends_with("where an indentation space is expected") &&
          parser.problem_mark.column > IndentOf(LineAt(text, parser.context_mark.line));

@@ -96,7 +96,7 @@ std::vector<std::string> NameServers(const std::vector<ConfigDriveInterface>& in
   for (const ConfigDriveInterface& one : interfaces) {
     if (one.dns_server.empty() || (!one.dhcp && one.ipv4.empty())) continue;
     is_needed = is_needed || !one.dhcp;
-    if (std::ranges::count(servers, one.dns_server) == 0) servers.push_back(one.dns_server);
+    if (!std::ranges::contains(servers, one.dns_server)) servers.push_back(one.dns_server);
   }
   return is_needed ? servers : std::vector<std::string>{};
 }

@@ -72,7 +72,7 @@ std::vector<std::string> AddressesOf(const HttpTarget& target) {
   return addresses;
 }
 
-tl::unexpected<Error> Denied(const HttpTarget& target, const std::string& by) {
+std::unexpected<Error> Denied(const HttpTarget& target, const std::string& by) {
   return Fail(Code::kForbidden, "{}: fetching from {} is blocked by the IMAGE_DENY entry '{}'",
               target.url, target.address.empty() ? target.host : target.address, by);
 }

@@ -77,7 +77,7 @@ Result<std::uint64_t> CheckVmdk(const Reader& vmdk) {
   if (TRY(vmdk.Read(0, 4)) != "KDMV") return vmdk.NotAlone(kOtherType);
   std::string header = TRY(vmdk.Read(0, kSectorBytes));
   const std::string descriptor = TRY(vmdk.file.ReadAt(kSectorBytes, 20 * kSectorBytes));
-  const auto has = [&](const char* text) { return descriptor.find(text) != std::string::npos; };
+  const auto has = [&](const char* text) { return descriptor.contains(text); };
   if (has("parentFileNameHint")) return vmdk.NotAlone("a parent image");
   if (LittleEndian(header, 12, 8) == 0 ||
       !(has("\"monolithicSparse\"") || has("\"streamOptimized\""))) {

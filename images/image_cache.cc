@@ -162,7 +162,7 @@ Result<CachedImage> ImageCache::FetchNow(const ImageUrl& image,
     const Error why = {admitted.error().code,
                        fmt::format("image {}: {}", image.url, admitted.error().message)};
     // If the source had an image before, it is broken now, and this is no other kind of file.
-    if (held || files_ == nullptr || !IsVerdict(why.code)) return tl::unexpected(why);
+    if (held || files_ == nullptr || !IsVerdict(why.code)) return std::unexpected(why);
     return KeepAsFile(body, part, why, route);
   }
   const std::lock_guard lock(mutex_);
@@ -184,7 +184,7 @@ Result<void> ImageCache::AdmitFetched(const Transferred& body, const fs::path& p
                                       const std::stop_token& stop) {
   // If the download started again, Admit() unpacks the file.
   if (!unpacking && unpacking.error().code != Code::kUnavailable) {
-    return tl::unexpected(unpacking.error());
+    return std::unexpected(unpacking.error());
   }
   const bool is_unpacked = unpacking && unpacking->has_value();
   const auto fetched = std::make_shared<File>(TRY(File::OpenForReading(part)));
@@ -236,7 +236,7 @@ Result<void> ImageCache::Admit(const Transferred& body, const fs::path& part, bo
 Result<CachedImage> ImageCache::KeepAsFile(const Transferred& body, const fs::path& part,
                                            const Error& why, const Route& route) {
   std::error_code error;
-  if (!fs::exists(part, error)) return tl::unexpected(why);
+  if (!fs::exists(part, error)) return std::unexpected(why);
   const fs::path place = files_->NewPart();
   TRY(LinkOrCopy(part, place));
   const BlobFile kept = TRY(files_->Keep(place));

@@ -54,7 +54,7 @@ Result<ImageRef> ParseStored(std::string_view base) {
 }
 
 Result<void> CheckAuthority(std::string_view base, std::string_view authority) {
-  if (authority.find('@') != std::string_view::npos) {
+  if (authority.contains('@')) {
     return Fail(Code::kInvalid, "a disk base must not contain a user name or password in its URL");
   }
   std::string_view host = authority;
@@ -79,7 +79,7 @@ Result<ImageRef> ParseUrl(std::string_view base) {
   const auto scheme_end = url.find("://");
   const std::string scheme = Lowered(url.substr(0, std::min(scheme_end, url.size())));
   if (scheme_end == std::string_view::npos) {
-    if (base.find('/') == std::string_view::npos) return ShortName{};
+    if (!base.contains('/')) return ShortName{};
     return Fail(Code::kInvalid,
                 "disk base '{}' is not a URL; specify an http:// or https:// URL, a short name, "
                 "label:NAME or sf://..., or upload the file first with sf image add",

@@ -83,7 +83,7 @@ Result<bool> VerifyFile(const fs::path& path, const OnRead& on_read) {
   const File file = TRY(File::OpenForReading(path));
   if (RecordedDigest(path).empty()) return !IsDamaged(path);
   const auto found = Sha256FromDisk(file, on_read);
-  if (!found && found.error().code != Code::kCorrupt) return tl::unexpected(found.error());
+  if (!found && found.error().code != Code::kCorrupt) return std::unexpected(found.error());
   // The record is read again, because a new image is in place before its record is.
   TRY(SetMark(file, path, !found || *found != RecordedDigest(path)));
   return !IsDamaged(path);

@@ -81,8 +81,7 @@ Result<std::uint64_t> QemuImgVirtualSize(const std::filesystem::path& path, Disk
   const File file = TRY(OpenForAll(path));
   auto text = RunChild({"qemu-img", "info", "--output=json", "--image-opts", ImageOptions(format)},
                        {.deadline = kInfoDeadline, .only_files = {file.descriptor()}});
-  if (!text && text.error().message.find("Could not open") != std::string::npos)
-    text.error().code = Code::kCorrupt;
+  if (!text && text.error().message.contains("Could not open")) text.error().code = Code::kCorrupt;
   const auto info =
       nlohmann::json::parse(TRY(std::move(text)), nullptr, /*allow_exceptions=*/false);
   if (!info.is_object() || !info.contains("virtual-size") ||

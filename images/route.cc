@@ -11,7 +11,7 @@ namespace {
 
 void AddToRoute(const std::string& host, const std::string& address, Route& route) {
   std::string entry = host + '/' + PlainAddress(address);
-  if (std::ranges::count(route, entry) == 0) route.push_back(std::move(entry));
+  if (!std::ranges::contains(route, entry)) route.push_back(std::move(entry));
 }
 
 void AddResolved(const std::string& host, Route& route) {

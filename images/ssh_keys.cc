@@ -89,7 +89,7 @@ std::vector<NamedSshKey> FindSshKeys(std::string_view text) {
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
   const std::string file = WithUnixLineEnds(DecodeStoredText(text));
   for (const auto& [mark, what] : kOthers) {
-    if (file.find(mark) != file.npos) return Fail(Code::kInvalid, "ssh_key is {}", what);
+    if (file.contains(mark)) return Fail(Code::kInvalid, "ssh_key is {}", what);
   }
   std::vector<std::string> keys;
   int number = 0;

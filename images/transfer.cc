@@ -89,7 +89,7 @@ Result<Transferred> Transfer::Run() {
 Result<void> Transfer::Attempt() {
   refusal_.reset();
   if (received_ > 0 && ResumeValidator(validators_).empty() && !StartOver()) {
-    return tl::unexpected(*refusal_);
+    return std::unexpected(*refusal_);
   }
   const HttpDownload download{.url = url_,
                               .headers = RequestHeaders(),
@@ -104,8 +104,8 @@ Result<void> Transfer::Attempt() {
   const Result<HttpHead> head = client_.Download(
       download, [this](const HttpHead& answer) { return OnHead(answer); },
       [this](std::string_view bytes) { return OnBytes(bytes); }, stop_);
-  if (refusal_) return tl::unexpected(*refusal_);
-  if (!head) return tl::unexpected(head.error());
+  if (refusal_) return std::unexpected(*refusal_);
+  if (!head) return std::unexpected(head.error());
   // libcurl checks the length of each answer, but a partial answer may be shorter than the rest.
   if (!not_modified_ && total_ > 0 && received_ != total_) {
     return Fail(Code::kUnavailable, "GET {}: the body ended early", url_);
@@ -210,14 +210,14 @@ void Transfer::Report(bool now) {
   progress_(received_, total_);
 }
 
-tl::unexpected<Error> Transfer::Explain(const Error& error, int attempts) const {
+std::unexpected<Error> Transfer::Explain(const Error& error, int attempts) const {
   std::string message = error.message;
   if (received_ > 0 && MayPass(error)) {
     message += total_ > 0 ? fmt::format("; received {} of {} bytes", received_, total_)
                           : fmt::format("; received {} bytes", received_);
   }
   if (attempts > 1) message += fmt::format(" (attempt {} of {})", attempts, limits_.attempts);
-  return tl::unexpected(Error{error.code, std::move(message)});
+  return std::unexpected(Error{error.code, std::move(message)});
 }
 
 }  // namespace sf::images

@@ -77,7 +77,7 @@ class Transfer {
   bool Refuse(Code code, std::string reason);
   bool StartOver();  ///< false: refusal_ has the reason
   void Report(bool now);
-  tl::unexpected<Error> Explain(const Error& error, int attempts) const;
+  std::unexpected<Error> Explain(const Error& error, int attempts) const;
 
   const std::string url_;
   const std::optional<Validators> held_;

@@ -106,7 +106,7 @@ Result<std::uint64_t> UploadFiles::Append(
     running.digest = std::move(digest_before);
     running.digested = digested_before;
     TRY(file.Resize(before));
-    return tl::unexpected(added.error());
+    return std::unexpected(added.error());
   });
 }
 

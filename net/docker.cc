@@ -167,7 +167,7 @@ Result<bool> Docker::EnsureImage(const std::string& name, const std::string& tar
   const std::string digest = HexDigest(entry + tar, kDigestBytes);
   const std::string what = fmt::format("image {}", name);
   const auto is = Call(what, {.url = fmt::format("/images/{}/json", name)});
-  if (!is && is.error().code != Code::kNotFound) return tl::unexpected(is.error());
+  if (!is && is.error().code != Code::kNotFound) return std::unexpected(is.error());
   if (is && Label(json::parse(is->body, nullptr, false), kDigestLabel) == digest) return false;
 
   const auto colon = name.rfind(':');
@@ -217,7 +217,8 @@ Result<void> Docker::RemoveUnusedImages(const std::string& kept) {
   images.erase(Member<std::string>(json::parse(current.body, nullptr, false), "/Id", ""));
   for (const auto& [id, name] : images) {
     const auto removed = Call("image " + name, {.method = "DELETE", .url = "/images/" + name});
-    if (!removed && removed.error().code != Code::kConflict) return tl::unexpected(removed.error());
+    if (!removed && removed.error().code != Code::kConflict)
+      return std::unexpected(removed.error());
   }
   return {};
 }
@@ -253,7 +254,7 @@ Result<Container> Docker::Ensure(const ContainerSpec& spec) {
       found->digest == body["Labels"][kDigestLabel].get_ref<const std::string&>()) {
     return found->container;
   }
-  if (!found && found.error().code != Code::kNotFound) return tl::unexpected(found.error());
+  if (!found && found.error().code != Code::kNotFound) return std::unexpected(found.error());
   if (found) TRY(Remove(spec.name));
   return Create(spec, body.dump());
 }
@@ -268,7 +269,7 @@ Result<Container> Docker::Create(const ContainerSpec& spec, const std::string& b
       Call(what, {.method = "POST", .url = fmt::format("/containers/{}/start", spec.name)});
   if (!started) {
     (void)Remove(spec.name);  // Leave no container behind that cannot start.
-    return tl::unexpected(started.error());
+    return std::unexpected(started.error());
   }
   return Inspect(spec.name);
 }
@@ -290,12 +291,12 @@ Result<std::vector<std::string>> Docker::List() {
 Result<void> Docker::Remove(const std::string& name) {
   const auto found = Find(name);
   if (!found && found.error().code == Code::kNotFound) return {};
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   const auto removed =
       Call(fmt::format("container {}", name),
            {.method = "DELETE",
             .url = fmt::format("/containers/{}?force=true&v=true", found->container.id)});
-  if (!removed && removed.error().code != Code::kNotFound) return tl::unexpected(removed.error());
+  if (!removed && removed.error().code != Code::kNotFound) return std::unexpected(removed.error());
   return {};
 }
 

@@ -15,8 +15,7 @@ std::vector<std::string> HandlesOf(const std::string& chain, const std::string& 
   std::vector<std::string> handles;
   for (const std::string& line : SplitAt(chain, '\n')) {
     const auto handle = line.rfind(kHandle);
-    if (line.find('"' + comment + '"') == std::string::npos || handle == std::string::npos)
-      continue;
+    if (!line.contains('"' + comment + '"') || handle == std::string::npos) continue;
     handles.push_back(line.substr(handle + kHandle.size()));
   }
   return handles;
@@ -25,10 +24,10 @@ std::vector<std::string> HandlesOf(const std::string& chain, const std::string& 
 /// Returns whether only Docker's drop policy is left. firewalld flushes the rest when it starts.
 bool HasOnlyPolicy(const std::string& listing) {
   for (const std::string& line : SplitAt(listing, '\n')) {
-    const bool is_rule = line.starts_with("\t\t") && line.find("# handle ") != std::string::npos;
-    if (is_rule && line.find("comment \"shakenfist") == std::string::npos) return false;
+    const bool is_rule = line.starts_with("\t\t") && line.contains("# handle ");
+    if (is_rule && !line.contains("comment \"shakenfist")) return false;
   }
-  return listing.find("policy drop") != std::string::npos;
+  return listing.contains("policy drop");
 }
 
 /// Returns the commands that give `chain` the two rules, or remove them.

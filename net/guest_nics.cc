@@ -239,7 +239,7 @@ Result<void> GuestNics::MakeAll(std::span<const GuestNic> nics) {
   for (const GuestNic& nic : nics) {
     const Result<Part> part = Prepare(nic, links, chains, netlink, made);
     if (!part) {
-      if (all) all = tl::unexpected(part.error());
+      if (all) all = std::unexpected(part.error());
       continue;
     }
     rules += part->rules;
@@ -390,7 +390,7 @@ Result<GuestNics::Chains> GuestNics::ReadChains(Nftables& nftables) const {
   bool ours = false;
   std::string chain;
   for (const std::string& line : SplitAt(TRY(nftables.Run("list chains netdev")), '\n')) {
-    if (const auto family = After(line, "table")) ours = line.find(' ' + table + ' ') != line.npos;
+    if (const auto family = After(line, "table")) ours = line.contains(' ' + table + ' ');
     if (!ours) continue;
     chains.table = true;
     if (const auto name = After(line, "chain")) {

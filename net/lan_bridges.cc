@@ -16,7 +16,7 @@ namespace {
 /// Such a rule usually lets bridged packets pass, but nft does not show its conditions.
 bool AcceptsByPhysdev(const std::string& rules) {
   for (const std::string& line : SplitAt(Lowered(rules), '\n')) {
-    if (line.find("physdev") != line.npos && line.find(" accept") != line.npos) return true;
+    if (line.contains("physdev") && line.contains(" accept")) return true;
   }
   return false;
 }

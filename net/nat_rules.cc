@@ -175,16 +175,16 @@ bool IsPublic(const WantedNetwork& network, const Endpoint& outside) {
   const auto fits = [&](const PublishedPort& port) {
     return port.is_public && port.port == outside.port;
   };
-  return std::ranges::count(network.public_addresses, outside.address) > 0 &&
+  return std::ranges::contains(network.public_addresses, outside.address) &&
          std::ranges::any_of(network.published, fits);
 }
 
 bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
   if (IsPublic(network, outside)) return true;
   if (outside.address == network.floating_gateway || outside.address == network.publish_address) {
-    return std::ranges::count(network.published, outside.port, &PublishedPort::port) > 0;
+    return std::ranges::contains(network.published, outside.port, &PublishedPort::port);
   }
-  return std::ranges::count(network.floating, outside.address, &FloatingAddress::outside) > 0;
+  return std::ranges::contains(network.floating, outside.address, &FloatingAddress::outside);
 }
 
 /// Returns the expression for the address that a guest has called. In a packet to a neighbour,

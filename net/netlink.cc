@@ -58,7 +58,7 @@ int ErrorOf(const nlmsghdr* message) {
   return -error;
 }
 
-tl::unexpected<Error> Refused(const std::string& what, int error, const std::string& reason = {}) {
+std::unexpected<Error> Refused(const std::string& what, int error, const std::string& reason = {}) {
   return Fail(CodeOfErrno(error), "cannot {}: {}{}", what, std::generic_category().message(error),
               reason);
 }

@@ -292,7 +292,7 @@ class Walk {
     if (words.empty()) return false;
     static const std::vector<std::string> kEnds = {"accept", "drop", "reject", "return"};
     const bool leads_on = words[0] == "jump" || words[0] == "goto";
-    if (!leads_on && std::ranges::find(kEnds, words[0]) == kEnds.end()) return false;
+    if (!leads_on && !std::ranges::contains(kEnds, words[0])) return false;
     verdict.what = words[0];
     if (leads_on && words.size() > 1) verdict.target = words[1];
     return true;

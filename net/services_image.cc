@@ -20,14 +20,19 @@ constexpr char kDnsmasq[] = "/usr/sbin/dnsmasq";
 /// Contents by their absolute paths. A path that ends in a slash is a folder.
 using ImageFiles = std::map<std::string, std::string>;
 
-/// Adds this host's `program` as `path`, and its loader and libraries where they are on this host.
+/// Adds this host's `program` as `path`, with its loader and libraries. The libraries go to
+/// /usr/lib, because the container's loader knows neither this host's cache nor our own folder.
 Result<void> AddProgram(const std::string& program, const char* path, ImageFiles& files) {
   constexpr std::size_t kLargest = std::size_t{1} << 30;
   files[path] = TRY(ReadWhole(program, kLargest));
-  std::istringstream words(TRY(RunChild({"ld.so", "--list", program}, {})));
-  for (std::string word; words >> word;) {
-    if (word.starts_with('/') && !files.contains(word))
-      files[word] = TRY(ReadWhole(word, kLargest));
+  std::istringstream lines(TRY(RunChild({"ld.so", "--list", program}, {})));
+  for (std::string line; std::getline(lines, line);) {
+    std::string name, arrow, library;
+    std::istringstream(line) >> name >> arrow >> library;
+    const bool is_loader = name.starts_with('/');
+    const std::string inside = is_loader ? name : "/usr/lib/" + name;
+    if ((is_loader || library.starts_with('/')) && !files.contains(inside))
+      files[inside] = TRY(ReadWhole(is_loader ? name : library, kLargest));
   }
   return {};
 }

@@ -144,7 +144,7 @@ std::vector<std::string> WaysIn::PortAddresses() const {
 }
 
 bool WaysIn::Floats(IpAddress guest) const {
-  return std::ranges::count(floating, guest, &FloatingAddress::inside) > 0;
+  return std::ranges::contains(floating, guest, &FloatingAddress::inside);
 }
 
 bool BypassesSources(const FloatingAddress& pair, const Flow& flow) {

@@ -22,7 +22,7 @@ namespace {
 
 constexpr char kDevice[] = "/dev/net/tun";
 
-tl::unexpected<Error> Failure(const char* what, const std::string& name) {
+std::unexpected<Error> Failure(const char* what, const std::string& name) {
   const int error = errno;
   return Fail(error == EBUSY ? Code::kConflict : Code::kInternal, "{} {}: {}", what, name,
               std::generic_category().message(error));

@@ -69,7 +69,7 @@ std::optional<std::string_view> ForbiddenTag(std::string_view text) {
     const auto mark = text.find_first_not_of(" \t\r\n", begin + 2);
     const auto end = text.find("}}", begin + 2);
     if (mark == text.npos || end == text.npos) return std::nullopt;  // the parser reports it
-    if (std::string_view("{&>=").find(text[mark]) != std::string_view::npos) {
+    if (std::string_view("{&>=").contains(text[mark])) {
       return text.substr(begin, end + 2 - begin);
     }
     begin = end + 2;

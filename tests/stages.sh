@@ -7,7 +7,7 @@
 # The group of a stage, whose members run side by side, and what it needs: needs of vagrant/require, or "compiler".
 stage_table() {
   cat <<'TABLE'
-format         sources  packages:format program:clang-format-19
+format         sources  packages:format program:clang-format-22
 tidy           sources  packages:tidy program:/usr/bin/python3
 build          sources  compiler
 unit           tests    compiler packages:unit program:qemu-img program:isoinfo
@@ -128,7 +128,7 @@ package_script() { package_tests scripts -k "test_$1 or [$1]"; }
 # ---- the stages ------------------------------------------------------------------------------
 
 # Releases of clang-format disagree about some lines, so this is one that Debian 12 and 13 both have.
-stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-19 --dry-run -Werror; }
+stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-22 --dry-run -Werror; }
 
 stage_tidy() {
   run_pytest tests/tidy/{check,tiers}_test.py
@@ -309,7 +309,7 @@ stage_chaos() {
 
 stage_clang-tidy() {
   configure dev
-  sources '*.cc' | xargs -r -n 1 -P "$jobs" clang-tidy -p build/dev --quiet
+  sources '*.cc' | xargs -r -n 1 -P "$jobs" clang-tidy-22 -p build/dev --quiet
 }
 
 # Only counts tests that take seconds. The functional tests cover more, but are not counted here.

@@ -57,9 +57,9 @@ packages() {
   [ $# -gt 0 ] || set -- build run page package quickstart test
   for group; do
     case $group in
-      # To build only sf.
+      # To build only sf. vagrant/toolchain adds a newer GCC and CMake, where those of Debian are too old.
       client) tr -s ' \n' '\n' <<'LIST'
-        g++ cmake make ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
+        g++ cmake make ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libfmt-dev
         libacl1-dev libarchive-dev libmd-dev libsodium-dev libutf8proc-dev libyaml-dev nlohmann-json3-dev
 LIST
       ;;
@@ -95,7 +95,7 @@ LIST
       ;;
       quickstart) packages clang hosts && echo slirp4netns ;;
       # For the quick build.
-      clang) printf '%s\n' clang lld ;;
+      clang) printf '%s\n' clang-22 lld-22 ;;
       # For several hosts on one machine, and the small guest.
       hosts)
         if_exists docker-cli # Otherwise it is a part of docker.io.
@@ -108,14 +108,14 @@ LIST
       ;;
       test)
         packages format tidy unit sanitizers host functional debian systemd
-        printf '%s\n' libcpp-jwt-dev libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases with them.
+        printf '%s\n' libcpp-jwt-dev libexpected-dev libwslay-dev libyaml-cpp-dev # For the older releases in tests of upgrades.
         printf '%s\n' btrfs-progs wrk libfaketime gcovr
       ;;
-      format) echo clang-format-19 ;;
+      format) echo clang-format-22 ;;
       pytest) printf '%s\n' python3 python3-pytest python3-pytest-timeout ;;
       tidy) packages pytest && echo git ;;
       unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zip zsh openssl openssh-client python3 ;;
-      sanitizers) printf '%s\n' libclang-rt-dev llvm ;;
+      sanitizers) printf '%s\n' libclang-rt-22-dev llvm-22 ;;
       host)
         packages mariadb
         # Most tests have x86 guests on any machine. QEMU emulates them in either case.
@@ -142,8 +142,8 @@ LIST
       # To try our Debian packages on machines with systemd.
       systemd) packages bootstrap mariadb pytest && printf '%s\n' systemd dbus lintian openssl wireguard-go restic ;;
       # tests/package/client installs these in a root of sid.
-      libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
-      lint) packages pytest && printf '%s\n' clang-tidy cppcheck eslint flake8 mypy shellcheck ;;
+      libc++) printf '%s\n' clang-22 libc++-22-dev libc++abi-22-dev ;;
+      lint) packages pytest && printf '%s\n' clang-tidy-22 cppcheck eslint flake8 mypy shellcheck ;;
       # To make the box of Vagrant, also without root.
       box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;
       # In that box: a system, and all that building and running a node needs.

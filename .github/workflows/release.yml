@@ -18,6 +18,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The version of a package has the number of commits.
+      - uses: mamba-org/setup-micromamba@v2 # for vagrant/toolchain
+        with:
+          init-shell: none
       - run: node/package/release build "$GITHUB_REF_NAME" build/packages
       - uses: actions/upload-artifact@v7
         with:

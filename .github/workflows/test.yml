@@ -21,4 +21,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The linter reads the history.
+      - uses: mamba-org/setup-micromamba@v2 # for vagrant/toolchain
+        with:
+          init-shell: none
       - run: tests/run --no-skips --only ${{ matrix.stages }}

@@ -47,8 +47,7 @@ void StaleLeases::SetGuests(const std::vector<DhcpHost>& guests) {
 
 std::vector<DhcpLease> StaleLeases::Find(std::string_view lease_file,
                                          const std::optional<Ipv6Netblock>& netblock6) {
-  if (!lease_file.ends_with('\n') || lease_file.find(EmptyLeaseFile()) == lease_file.npos)
-    return {};
+  if (!lease_file.ends_with('\n') || !lease_file.contains(EmptyLeaseFile())) return {};
   const auto changed = std::exchange(changed_, {});
   std::vector<DhcpLease> stale;
   for (const std::string& line : SplitAt(lease_file, '\n')) {

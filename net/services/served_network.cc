@@ -140,7 +140,7 @@ Result<int> OpenWayOut(Netlink& host, Netlink& inside, const WantedNetwork& want
   if (joined) joined = inside.Do(here);
   if (joined) return outer;
   (void)host.Do(RemoveLink{outer});
-  return tl::unexpected(std::move(joined).error());
+  return std::unexpected(std::move(joined).error());
 }
 
 /// Replaces the rules of the current namespace in one step. Sets of the guard keep their content.
@@ -153,7 +153,7 @@ Result<void> LoadRules(const std::string& before, const std::string& rules, bool
   std::set<std::string> gone;
   for (std::sregex_iterator set(before.begin(), before.end(), set_of_name), end; set != end;
        ++set) {
-    if (rules.find(set->str()) == rules.npos) gone.insert(set->str(1));
+    if (!rules.contains(set->str())) gone.insert(set->str(1));
   }
   for (const std::string& set : gone) {
     removal += "delete set ip guard " + set + "\n";
@@ -170,7 +170,7 @@ Result<void> LoadRules(const std::string& before, const std::string& rules, bool
 std::optional<std::string> FullSetIn(std::string_view line) {
   const std::size_t set =
       std::min(line.find(": nftset ip guard name_"), line.find(": nftset ip6 guard name_"));
-  if (set == line.npos || line.find("Error") == line.npos) return std::nullopt;
+  if (set == line.npos || !line.contains("Error")) return std::nullopt;
   return std::string(line.substr(line.find("name_", set), SetOfName("").size()));
 }
 
@@ -228,13 +228,13 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
   Result<int> way_out = 0;
   if (joined && wanted.floating_gateway) {
     way_out = OpenWayOut(host.netlink, netlink, wanted, host.cluster_id);
-    if (!way_out) joined = tl::unexpected(way_out.error());
+    if (!way_out) joined = std::unexpected(way_out.error());
   }
   if (joined) joined = StartIpv6Gateway(netlink, wanted);
   if (!joined) {
     // The leg disappears with the namespace, but later. A retry would find it and fail.
     (void)host.netlink.Do(RemoveLink{leg});
-    return tl::unexpected(std::move(joined).error());
+    return std::unexpected(std::move(joined).error());
   }
   return ServedNetwork(network, TRY(OpenOwnNamespace()), spec.bridge, *way_out, now);
 }
@@ -411,11 +411,11 @@ void ServedNetwork::ReadLog(BootTime now) {
     const std::string_view text(line, static_cast<std::size_t>(size));
     if (const auto set = FullSetIn(text)) note(full_, *set);
     const std::size_t begin = text.find(": config "), end = text.rfind(" is NXDOMAIN");
-    if (text.find("dnsmasq-dhcp") != text.npos || now - started_ < std::chrono::seconds(1))
+    if (text.contains("dnsmasq-dhcp") || now - started_ < std::chrono::seconds(1))
       std::fwrite(text.data(), 1, text.size(), stderr);
     if (begin == text.npos || end == text.npos || refused_.size() == kMostRefused) continue;
     const std::string name = CanonicalHostName(text.substr(begin + 9, end - begin - 9));
-    if (!IsHostName(name) || name.find('.') == name.npos || name.ends_with(wanted().domain) ||
+    if (!IsHostName(name) || !name.contains('.') || name.ends_with(wanted().domain) ||
         name.ends_with(".arpa"))
       continue;
     note(refused_, name);

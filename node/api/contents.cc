@@ -52,7 +52,7 @@ void Hide(const Shape& shape, json& value) {
     if (value["extra"].contains("error")) value["extra"]["error"] = nullptr;
   }
   for (const auto& [key, part] : value.items()) {
-    if (std::ranges::count(kContentFields, SchemaAndField(shape.schema_name, key)) > 0)
+    if (std::ranges::contains(kContentFields, SchemaAndField(shape.schema_name, key)))
       part = nullptr;
     Hide(ShapeOfPart(shape, key), part);
   }
@@ -61,7 +61,7 @@ void Hide(const Shape& shape, json& value) {
 }  // namespace
 
 bool NeedsFullKey(const endpoints::Operation& endpoint) {
-  return !endpoint.OnlyLooks() || std::ranges::count(kContentEndpoints, endpoint.id) > 0;
+  return !endpoint.OnlyLooks() || std::ranges::contains(kContentEndpoints, endpoint.id);
 }
 
 void HideContents(const Shape& shape, http::Response& response) {

@@ -57,7 +57,7 @@ http::Response FromRows(const Call& call, std::string body);
 
 template <class View>
 Answer Respond(const Call& call, Result<View> answer) {
-  if (!answer) return tl::unexpected(std::move(answer).error());
+  if (!answer) return std::unexpected(std::move(answer).error());
   if constexpr (std::is_same_v<View, http::Response>) {
     return answer;
   } else if constexpr (std::is_void_v<View>) {

@@ -15,7 +15,7 @@ constexpr int kIpv6Bits = 128;
 }  // namespace
 
 std::optional<AnyAddress> ParseAnyAddress(std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
   const std::string terminated(text);
   AnyAddress address = {};
   if (::inet_pton(AF_INET6, terminated.c_str(), address.data()) == 1) return address;
@@ -38,7 +38,7 @@ Result<AddressBlock> AddressBlock::Parse(std::string_view text) {
   if (!address) {
     return Fail(Code::kInvalid, "'{}' is not an address or a netblock like 10.0.0.0/8", text);
   }
-  const bool ipv4 = text.find(':') == std::string::npos;
+  const bool ipv4 = !text.contains(':');
   const int longest = ipv4 ? kIpv6Bits - kMappedBits : kIpv6Bits;
   const int bits =
       slash == text.size() ? longest : ToNumber<int>(text.substr(slash + 1)).value_or(-1);

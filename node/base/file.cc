@@ -126,7 +126,7 @@ Result<void> File::Sync() {
   return {};
 }
 
-tl::unexpected<Error> FailErrno(std::string_view verb, const std::filesystem::path& path) {
+std::unexpected<Error> FailErrno(std::string_view verb, const std::filesystem::path& path) {
   const int error = errno;
   const bool full = error == ENOSPC || error == EDQUOT || error == EFBIG;
   const Code code = full ? Code::kNoCapacity : error == ENOENT ? Code::kNotFound : Code::kInternal;

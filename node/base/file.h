@@ -57,7 +57,7 @@ class File {
 };
 
 /// The Error for errno: "cannot <verb> <path>: <reason>".
-tl::unexpected<Error> FailErrno(std::string_view verb, const std::filesystem::path& path);
+std::unexpected<Error> FailErrno(std::string_view verb, const std::filesystem::path& path);
 
 /// Reads a whole file of any kind, such as a link, a pipe or a file in /proc. kNotFound; kTooLarge
 /// if it has more than `limit` bytes.

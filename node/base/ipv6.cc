@@ -21,14 +21,13 @@ void PutNumber(Ipv6Address& address, std::size_t begin, std::size_t end, std::ui
 
 Result<Ipv6Address> Ipv6Address::Parse(std::string_view text) {
   const auto bytes = ParseAnyAddress(text);
-  if (bytes && text.find(':') != text.npos) return Ipv6Address{*bytes};
+  if (bytes && text.contains(':')) return Ipv6Address{*bytes};
   return Fail(Code::kInvalid, "'{:.60}' is not an IPv6 address", text);
 }
 
 Result<Ipv6Netblock> Ipv6Netblock::Parse(std::string_view text) {
   const auto block = AddressBlock::Parse(text);
-  if (!block || text.find(':') == text.npos || text.find('/') == text.npos ||
-      block->First() != block->prefix)
+  if (!block || !text.contains(':') || !text.contains('/') || block->First() != block->prefix)
     return Fail(Code::kInvalid, "'{:.60}' is not a netblock like 2001:db8::/32", text);
   return Ipv6Netblock{{block->prefix}, block->bits};
 }

@@ -23,18 +23,18 @@ IpAddress LastBitsOf(const AnyAddress& bytes) {
 
 Result<IpAddress> IpAddress::Parse(std::string_view text) {
   const auto bytes = ParseAnyAddress(text);
-  if (bytes && text.find(':') == std::string_view::npos) return LastBitsOf(*bytes);
+  if (bytes && !text.contains(':')) return LastBitsOf(*bytes);
   return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
 }
 
 Result<Netblock> Netblock::Parse(std::string_view text) {
-  if (text.find('/') == std::string_view::npos) {
+  if (!text.contains('/')) {
     return Fail(Code::kInvalid, "'{}' is not a network: the prefix length is missing, as in /24",
                 text);
   }
   const auto block = AddressBlock::Parse(text);
   // Some programs read a number with a leading zero as octal, so it is refused.
-  if (!block || text.find(':') != std::string_view::npos ||
+  if (!block || text.contains(':') ||
       !text.ends_with(fmt::format("/{}", block->bits - kMappedBits))) {
     return Fail(Code::kInvalid,
                 "'{}' is not a network: expected CIDR notation, like 192.168.10.0/24", text);

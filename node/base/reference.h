@@ -8,9 +8,7 @@
 namespace sf {
 
 /// The name of every child has a dot.
-inline bool MayBeChild(const std::string& name_space) {
-  return name_space.find('.') != std::string::npos;
-}
+inline bool MayBeChild(const std::string& name_space) { return name_space.contains('.'); }
 
 /// Returns how a suggested command must name an object. For a parent or an administrator, the bare
 /// name would mean an object of their own namespace.

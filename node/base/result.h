@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -47,20 +47,16 @@ struct Error {
   std::string unknown_image = {};  ///< No image has this name.
 };
 
-/// A T or an Error. A class of its own only because tl::expected is not [[nodiscard]].
 template <class T>
-class [[nodiscard]] Result : public tl::expected<T, Error> {
- public:
-  using tl::expected<T, Error>::expected;
-};
+using Result = std::expected<T, Error>;
 
 template <class... Args>
-tl::unexpected<Error> Fail(Code code, fmt::format_string<Args...> format, Args&&... args) {
-  return tl::unexpected(Error{code, fmt::format(format, std::forward<Args>(args)...)});
+std::unexpected<Error> Fail(Code code, fmt::format_string<Args...> format, Args&&... args) {
+  return std::unexpected(Error{code, fmt::format(format, std::forward<Args>(args)...)});
 }
 
-inline tl::unexpected<Error> WithUnknownOutcome(tl::unexpected<Error> failure) {
-  failure.value().outcome_unknown = true;
+inline std::unexpected<Error> WithUnknownOutcome(std::unexpected<Error> failure) {
+  failure.error().outcome_unknown = true;
   return failure;
 }
 
@@ -85,11 +81,11 @@ struct fmt::formatter<sf::Id<Tag>> : fmt::formatter<std::string> {
 #define TRY(...) SF_TRY(SF_TRY_NAME(try_result_, __COUNTER__), __VA_ARGS__)
 #define SF_TRY_NAME(prefix, number) SF_TRY_JOIN(prefix, number)
 #define SF_TRY_JOIN(prefix, number) prefix##number
-#define SF_TRY(result, ...)                                        \
-  __extension__({                                                  \
-    auto result = (__VA_ARGS__);                                   \
-    if (!result) return tl::unexpected(std::move(result).error()); \
-    ::sf::Take(std::move(result));                                 \
+#define SF_TRY(result, ...)                                         \
+  __extension__({                                                   \
+    auto result = (__VA_ARGS__);                                    \
+    if (!result) return std::unexpected(std::move(result).error()); \
+    ::sf::Take(std::move(result));                                  \
   })
 #ifdef __cppcheck__  // It cannot parse statement expressions.
 #undef TRY

@@ -15,7 +15,7 @@ constexpr char kEnquiry = '\x05';
 /// Returns the length of the escape sequence (ECMA-48) with which `text` begins.
 std::size_t SequenceLength(std::string_view text) {
   if (text.size() < 2) return text.size();
-  if (std::string_view("]P^_X").find(text[1]) != std::string_view::npos) {
+  if (std::string_view("]P^_X").contains(text[1])) {
     // A string ends with BEL or another sequence. A line end limits the loss if it never does.
     const std::size_t end = std::min(text.find_first_of("\a\x1b\n", 2), text.size());
     return text.substr(end).starts_with('\a') ? end + 1 : end;
@@ -31,7 +31,7 @@ bool OnlyDraws(std::string_view sequence) {
   if (sequence == "7" || sequence == "8") return true;  // They save and restore the cursor.
   return sequence.size() >= 2 && sequence.front() == '[' &&
          sequence.find_first_not_of("0123456789;:", 1) == sequence.size() - 1 &&
-         std::string_view("ABCDEFGHJKMPXdfm").find(sequence.back()) != std::string_view::npos;
+         std::string_view("ABCDEFGHJKMPXdfm").contains(sequence.back());
 }
 
 }  // namespace

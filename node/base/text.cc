@@ -46,7 +46,7 @@ std::vector<std::string> SplitWords(std::string_view text, std::string_view sepa
 bool HasOnlyAlphanumerics(std::string_view text, std::string_view others) {
   return std::ranges::all_of(text, [others](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-           others.find(c) != std::string_view::npos;
+           others.contains(c);
   });
 }
 

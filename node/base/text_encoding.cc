@@ -24,7 +24,7 @@ Result<std::string> ToUtf8(std::string_view bytes, std::string_view name) {
     if (!converted.is_lossy) return std::move(converted.text);
     return Fail(Code::kInvalid, "{} is not valid UTF-16; save it as UTF-8", name);
   }
-  if (bytes.substr(0, 2).find('\0') != std::string_view::npos) {
+  if (bytes.substr(0, 2).contains('\0')) {
     return Fail(Code::kInvalid,
                 "{} is binary, or UTF-16 without a byte-order mark; save it as UTF-8", name);
   }

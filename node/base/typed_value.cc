@@ -21,9 +21,9 @@ std::optional<double> SecondsIn(std::string_view unit) {
                                                             {" h hr hrs hour hours ", 3600},
                                                             {" d day days ", 24 * 3600},
                                                             {" w week weeks ", 7 * 24 * 3600}};
-  if (unit.find(' ') != std::string_view::npos) return std::nullopt;
+  if (unit.contains(' ')) return std::nullopt;
   for (const auto& [names, seconds] : kUnits) {
-    if (names.find(fmt::format(" {} ", unit)) != std::string_view::npos) return seconds;
+    if (names.contains(fmt::format(" {} ", unit))) return seconds;
   }
   return std::nullopt;
 }

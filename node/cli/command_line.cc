@@ -83,7 +83,7 @@ CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
 bool IsRare(const Verb& verb, const Parameter& parameter) {
   constexpr std::size_t kFew = 10;
   return verb.parameters.size() > kFew && parameter.IsFlag() &&
-         kCommonFlags.find(fmt::format(" {} ", parameter.Key())) == std::string_view::npos;
+         !kCommonFlags.contains(fmt::format(" {} ", parameter.Key()));
 }
 
 CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& verb, Parser& parser) {
@@ -115,8 +115,7 @@ void AddNoun(CLI::App& app, const Noun& noun, Parser& parser) {
   std::set<std::string_view> added;
   for (const auto& [title, names] : kVerbGroups) {
     for (const Verb& verb : noun.verbs) {
-      const bool fits =
-          names.empty() || names.find(fmt::format(" {} ", verb.name)) != std::string_view::npos;
+      const bool fits = names.empty() || names.contains(fmt::format(" {} ", verb.name));
       if (!fits || !added.insert(verb.name).second) continue;
       const char* const group = verb.is_saved ? help::kInternal : title;
       AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, parser)
@@ -193,12 +192,15 @@ Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& wor
     empty = sign + 1 == word.size();
     if (empty) break;
   }
+  const auto refuse = [&name](std::string_view value) {
+    return Fail(Code::kInvalid, "{} must be true or false, not '{}'", name, value);
+  };
+  if (empty) return refuse("");
   try {
-    if (!empty) return option.as<bool>();
-  } catch (const CLI::ConversionError&) {  // The code below reports it.
+    return option.as<bool>();
+  } catch (const CLI::ConversionError&) {
+    return refuse(option.results().back());
   }
-  return Fail(Code::kInvalid, "{} must be true or false, not '{}'", name,
-              empty ? "" : option.results().back());
 }
 
 Result<Arguments> Collect(const Options& options, const std::vector<std::string>& words) {
@@ -279,7 +281,7 @@ Result<void> ReadParsed(Parser& parser, const CLI::App& app, const std::vector<s
   if (line.verb->SelectsByTag() && Has(line.arguments, "tag")) return {};
   for (const Parameter& parameter : line.verb->parameters) {
     if (parameter.IsRequired() && !Has(line.arguments, parameter.Key()))
-      return tl::unexpected(UsageError(app, words, CLI::RequiredError(parameter.Key())));
+      return std::unexpected(UsageError(app, words, CLI::RequiredError(parameter.Key())));
   }
   return {};
 }

@@ -94,7 +94,7 @@ Result<int> Run(const CommandLine& line) {
   ApiClient client(TRY(is_saved ? ReadSavedSettings(line.flags) : ReadSettings(line.flags)),
                    TerminalListener());
   if (Has(line.arguments, "namespace") &&
-      std::ranges::count(command.verb.parameters, "--namespace", &Parameter::name) > 0)
+      std::ranges::contains(command.verb.parameters, "--namespace", &Parameter::name))
     client.ActIn(Text(line.arguments, "namespace"));
   if (!command.verb.calls.front().OnlyLooks()) client.UseOwnNames();
   const ActorScope acting({.name_space = client.settings().name_space});  // for ReferenceTo()

@@ -165,7 +165,7 @@ Result<int> Execute(ApiClient& client, const Command& command, Style style,
     if (outcome) {
       auto finished = Finish(client, verb, targets[i], style, outcome->text);
       if (is_alone) print(outcome->text);
-      if (!finished) outcome = tl::unexpected(std::move(finished).error());
+      if (!finished) outcome = std::unexpected(std::move(finished).error());
     }
     if (is_alone) return TRY(std::move(outcome)).status;
     tally.Add(targets[i].label, outcome);

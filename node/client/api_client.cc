@@ -59,7 +59,7 @@ bool IsChange(const endpoints::Operation& endpoint) {
          endpoint.id != endpoints::kLogIn.id && endpoint.id != endpoints::kRenewLease.id;
 }
 
-tl::unexpected<Error> TooOld(const std::string& url) {
+std::unexpected<Error> TooOld(const std::string& url) {
   return Because(Reason::kUpgradeNeeded,
                  Fail(Code::kConflict,
                       "{0} runs an older release than this sf ({1}), which therefore makes no "
@@ -68,7 +68,7 @@ tl::unexpected<Error> TooOld(const std::string& url) {
 }
 
 /// The server's error message. An answer in another format is quoted, with its status.
-tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& response) {
+std::unexpected<Error> Refusal(const std::string& url, const HttpResponse& response) {
   const int status = response.head.status;
   if (const auto body = ParseAnswer<ErrorView>(response.body); body && !body->error.is_null()) {
     const std::string message =
@@ -76,9 +76,9 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
     const Reason reason = body->reason == Reason::kUnset ? ReasonOfStatus(status) : body->reason;
     // The API answers this one with 400, which the original's clients expect.
     const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
-    return tl::unexpected(Error{code, message, reason, body->field, body->shortage,
-                                /*outcome_unknown=*/false, body->field_missing, body->other_field,
-                                body->unknown_image});
+    return std::unexpected(Error{code, message, reason, body->field, body->shortage,
+                                 /*outcome_unknown=*/false, body->field_missing, body->other_field,
+                                 body->unknown_image});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
     return Fail(Code::kUnavailable, "{} redirects (HTTP {}) to {}; use that as the API URL", url,
@@ -97,7 +97,7 @@ std::string AsSegment(const std::string& text) {
 }
 
 bool IsBareName(const std::string& ref) {
-  return !ref.empty() && !IsUuid(ref) && ref.find('/') == std::string::npos;
+  return !ref.empty() && !IsUuid(ref) && !ref.contains('/');
 }
 
 Result<void> CheckGuestRuns(ApiClient& client, const std::string& ref) {
@@ -122,17 +122,16 @@ std::string PathOf(const endpoints::Operation& endpoint, const Names& names) {
     path.append(rest.substr(0, open)).append(AsSegment(name));
     rest.remove_prefix(rest.find('}') + 1);
   }
-  SF_CHECK(rest.find('{') == std::string_view::npos);
+  SF_CHECK(!rest.contains('{'));
   return path.append(rest);
 }
 
 Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint, Names names,
                                            json body, const CallOptions& options) {
   // The path would be that of another endpoint, or of none.
-  if (std::ranges::count(names, "") > 0) return Fail(Code::kInvalid, "a name must not be empty");
+  if (std::ranges::contains(names, "")) return Fail(Code::kInvalid, "a name must not be empty");
   const char* const scope = KeyOf(&Scope::name_space);
-  if (!acting_.empty() && endpoint.path == endpoints::kGetLabel.path &&
-      names.at(0).find('/') == std::string::npos)
+  if (!acting_.empty() && endpoint.path == endpoints::kGetLabel.path && !names.at(0).contains('/'))
     names[0].insert(0, acting_ + "/");
   if (const auto meant = ScopeOf(names.empty() ? "" : names.front());
       meant && endpoint.TakesNamespace() && !body.contains(scope))
@@ -236,7 +235,7 @@ Result<void> ApiClient::FetchRest(std::string_view path, const HttpClient::Sink&
   if (refused.head.status >= 300) {
     return Refusal(settings_.url, refused);
   }
-  if (!done) return tl::unexpected(std::move(done).error());
+  if (!done) return std::unexpected(std::move(done).error());
   return {};
 }
 
@@ -316,13 +315,13 @@ Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
       // The node that is down may be the upgraded one, so the caller may try again.
       if (outage && is_last) {
         outage->message += "; " + answer.error().message;
-        return tl::unexpected(*outage);
+        return std::unexpected(*outage);
       }
     } else {
       if (answer || answer.error().code != Code::kUnavailable || nodes == 1) return answer;
       if (!token_.empty() && ++refusals == kPatientAttempts) return answer;
       // A node that is off must not hide why the others were of no use.
-      if (is_last && !arrived && untrusted_) return tl::unexpected(*untrusted_);
+      if (is_last && !arrived && untrusted_) return std::unexpected(*untrusted_);
       if (is_last || (arrived && !is_repeatable)) return answer;
       outage = answer.error();
     }
@@ -350,7 +349,7 @@ Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
     response = Send(call);
   }
   arrived = arrived || http_.WasSent();
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
   // Of these, only a list of events has a warning of its own.
@@ -376,12 +375,12 @@ Result<void> ApiClient::LogIn() {
   }
   if (response.head.status != 200) {
     auto refusal = Refusal(settings_.url, response);
-    if (response.head.status == 405 || refusal.value().reason == Reason::kUnknownPath)
-      refusal.value().message =
+    if (response.head.status == 405 || refusal.error().reason == Reason::kUnknownPath)
+      refusal.error().message =
           fmt::format("{} is not the URL of the API: path not found", settings_.url);
     // For a login, an unknown namespace is the same as a wrong key.
     if (response.head.status == 404 || response.head.status == 400) {
-      refusal.value().code = Code::kUnauthorized;
+      refusal.error().code = Code::kUnauthorized;
     }
     return refusal;
   }

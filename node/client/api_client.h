@@ -98,7 +98,7 @@ class ApiClient {
                     const nlohmann::json& body, const CallOptions& options = {})
       -> Result<std::conditional_t<std::is_same_v<Answer, endpoints::Bytes>, std::string, Answer>> {
     Result<std::string> text = CallForText(endpoint, names, body, options);
-    if (!text) return tl::unexpected(std::move(text).error());
+    if (!text) return std::unexpected(std::move(text).error());
     if constexpr (std::is_void_v<Answer>) {
       return {};
     } else if constexpr (std::is_same_v<Answer, endpoints::Bytes>) {

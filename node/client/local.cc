@@ -43,7 +43,7 @@ void MoveFieldsToQuery(HttpRequest& request) {
   if (!fields.is_object()) return;
   for (const auto& [name, value] : fields.items()) {
     if (value.is_null()) continue;
-    request.url += request.url.find('?') == std::string::npos ? '?' : '&';
+    request.url += !request.url.contains('?') ? '?' : '&';
     request.url += PercentEncoded(name) + "=" +
                    PercentEncoded(value.is_string() ? value.get<std::string>() : value.dump());
   }

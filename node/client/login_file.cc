@@ -36,7 +36,7 @@ fs::path FollowLinks(fs::path path) {
 Result<json> ReadObject(const fs::path& path) {
   const auto text = ReadTextFile(path);
   if (!text && text.error().code == Code::kNotFound) return json::object();
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   json object = json::parse(*text, nullptr, false);
   if (object.is_object()) return object;
   if (object.is_discarded())
@@ -111,7 +111,7 @@ Result<json> LoginFile::Find(const std::string& name) const {
   if (name.empty()) return Fail(Code::kInvalid, "{} has no current login", path_.string());
   std::vector<json> found;
   for (const auto& [each, login] : logins_.items()) {
-    if (each == name || each.starts_with(name + "@") || each.find("@" + name) != std::string::npos)
+    if (each == name || each.starts_with(name + "@") || each.contains("@" + name))
       found.push_back(login);
   }
   if (found.size() == 1 && found[0].is_object()) return found[0];
@@ -123,7 +123,7 @@ json LoginFile::Choose(const std::string& name_space, const std::vector<std::str
   std::vector<json> found;
   for (const json& login : logins_) {
     const auto is_known = [known = UrlsOf(login)](const std::string& url) {
-      return std::ranges::count(known, url) > 0;
+      return std::ranges::contains(known, url);
     };
     if ((name_space.empty() || TextAt(login, "namespace") == name_space) &&
         (urls.empty() || std::ranges::any_of(urls, is_known)))

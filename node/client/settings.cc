@@ -42,8 +42,8 @@ std::string WithoutSlash(std::string url) {
 
 /// libcurl would choose plain HTTP, and send the key unencrypted.
 std::string WithScheme(const std::string& url) {
-  if (url.find("://") != std::string::npos) return url;
-  const bool has_port = url.find(':') != std::string::npos;
+  if (url.contains("://")) return url;
+  const bool has_port = url.contains(':');
   return fmt::format("https://{}{}", url, has_port ? "" : ":13000");
 }
 
@@ -108,7 +108,7 @@ std::string WhyPassedOver(const std::filesystem::path& path, const SettingsFile&
     return !wanted.empty() && !in_file.empty() && wanted != in_file;
   };
   const auto is_foreign = [&](const std::string& url) {
-    return is_other(url, file.url) && std::ranges::count(file.nodes, url) == 0;
+    return is_other(url, file.url) && !std::ranges::contains(file.nodes, url);
   };
   if (is_foreign(chosen.url) || std::ranges::any_of(chosen.others, is_foreign)) {
     return fmt::format("{} was ignored because it is for {}", path.string(), file.url);
@@ -208,7 +208,7 @@ Result<Settings> ReadGivenOrStored(Flags flags, const Environment& environment,
   const auto known = UrlsOf(login);
   auto chosen = urls.empty() ? known : SplitUrls(urls);
   std::erase_if(chosen,
-                [&known](const std::string& url) { return std::ranges::count(known, url) == 0; });
+                [&known](const std::string& url) { return !std::ranges::contains(known, url); });
   flags.url = fmt::to_string(fmt::join(chosen, ","));
   flags.name_space = TextAt(login, "namespace");
   flags.key = TextAt(login, "key");

@@ -39,7 +39,7 @@ Result<void> Watch(ApiClient& client, const endpoints::Endpoint<Request, View>& 
       view = TRY(ParseAnswer<View>(*next));
       answered = waited;
     } else if (next.error().code != Code::kUnavailable || waited - answered > max_outage) {
-      return tl::unexpected(next.error());
+      return std::unexpected(next.error());
     }
     return look(waited);
   });

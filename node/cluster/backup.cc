@@ -121,7 +121,7 @@ bool AcceptsBackupValue(store::InRestore fate, const std::string& value,
     case kBackup:
     case kClusterOrBackup: return true;
     case kBackupIfFinished: return value >= kLastEncryptionStage;
-    case kServerOrTrusted: return !trusted.empty() && value.find(trusted) != std::string::npos;
+    case kServerOrTrusted: return !trusted.empty() && value.contains(trusted);
     case kCluster:
     case kServer: return false;
   }

@@ -32,7 +32,7 @@ void Update(crypto_hash_sha256_state& sum, const std::string& line) {
   crypto_hash_sha256_update(&sum, reinterpret_cast<const unsigned char*>(line.data()), line.size());
 }
 
-tl::unexpected<Error> Broken(std::uint64_t line, std::string_view what) {
+std::unexpected<Error> Broken(std::uint64_t line, std::string_view what) {
   return Fail(Code::kCorrupt, "the backup is corrupt: line {}: {}", line, what);
 }
 

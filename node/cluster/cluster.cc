@@ -177,7 +177,7 @@ void Cluster::On(const gossip::Event& event) {
 
 void Cluster::Nudge(const NodeId& node) {
   if (TestDropsHint()) return;
-  if (std::ranges::find(nudges_, node) == nudges_.end()) nudges_.push_back(node);
+  if (!std::ranges::contains(nudges_, node)) nudges_.push_back(node);
   SendNudges();
 }
 

@@ -96,7 +96,7 @@ Result<FirstSecrets> AwaitSecrets(const Config& config, store::Store& store) {
       if (const auto own = RecallSecrets(config)) return FirstSecrets{*own, true, fetched.error()};
     }
     // When a whole rack is switched on, the database often starts later than this node.
-    if (fetched.error().code != Code::kUnavailable) return tl::unexpected(fetched.error());
+    if (fetched.error().code != Code::kUnavailable) return std::unexpected(fetched.error());
     log::Warn("waiting for the database error={}", fetched.error().message);
     const auto remembered = RecallSecrets(config);
     if (remembered) {

@@ -87,7 +87,7 @@ bool HasDatabase(const Config& config) {
   Config now = config;
   RecallDatabaseHosts(now);
   const SqlUrl::Host self{config.node_ip, store::kOwnDatabasePort};
-  return std::ranges::find(now.sql.hosts, self) != now.sql.hosts.end();
+  return std::ranges::contains(now.sql.hosts, self);
 }
 
 std::size_t CountDatabaseHosts(const std::string& list) {

@@ -85,7 +85,7 @@ Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database&
     if (!IsOwnDatabase(config)) return {};
     const auto id = store::ClusterStore(database).Get("id");
     if (!id && id.error().code == Code::kNotFound) return {};  // `setup` was interrupted.
-    if (!id) return tl::unexpected(id.error());
+    if (!id) return std::unexpected(id.error());
     const std::string occasion = fmt::format("before-schema-{}", store::NewestStep());
     const auto done = BackUpOnce(config, TodaysPath(config, *id, occasion));
     if (done) return {};

@@ -125,7 +125,7 @@ Result<Tenure> RoleKeeper::Ask(const RowRequest& request, bool serving) const {
     moved = store_.role.HandOver(self_, request.to, request.term);
   }
   // kConflict: another node was faster, or the holder is alive. The row then has the answer.
-  if (!moved && moved.error().code != Code::kConflict) return tl::unexpected(moved.error());
+  if (!moved && moved.error().code != Code::kConflict) return std::unexpected(moved.error());
   if (serving) TRY(store_.nodes.Beat(self_));
   const store::RoleStore::Row row = TRY(store_.role.Read());
   // The restart is over, so a crash must lead to a takeover in the usual time.

@@ -74,7 +74,7 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
   const net::Kernel kernel = TRY(mesh.Read());
   const auto found = net::FindMeshes(mesh.settings(), kernel);
   const auto outcome = TRY(mesh.Keep({}, kernel));
-  if (!outcome.errors.empty()) return tl::unexpected(outcome.errors.begin()->second);
+  if (!outcome.errors.empty()) return std::unexpected(outcome.errors.begin()->second);
   TRY(net::PublicPorts(settings, templates).Keep({}, ""));
   TRY(net::Ipv6Forwarding(cluster_id, templates).Clear());
   TRY(mesh.KeepNodeLink({}, kernel));
@@ -187,7 +187,7 @@ Result<void> CheckNoInstances(const Config& config) {
   const auto secrets = RecallSecrets(config);
   if (secrets) return CheckEmpty(config, secrets->cluster_id);
   if (secrets.error().code == Code::kNotFound) return {};
-  return tl::unexpected(secrets.error());
+  return std::unexpected(secrets.error());
 }
 
 bool WasDeleted(const Config& config) {
@@ -210,7 +210,7 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
   const auto secrets = RecallSecrets(config);
   // This host was never a node.
   if (!secrets && secrets.error().code == Code::kNotFound) return done;
-  if (!secrets) return tl::unexpected(secrets.error());
+  if (!secrets) return std::unexpected(secrets.error());
   const StorageLock lock = TRY(StorageLock::Take(config.storage_path));
   TRY(CheckEmpty(config, secrets->cluster_id));
   const auto settings = ToServicesSettings(config, *secrets);

@@ -46,7 +46,7 @@ struct Rules {
 
 Firewall OwnerOf(const net::Rejection& rejection, const Rules& rules) {
   if (rejection.table == "inet firewalld") return Firewall::kFirewalld;
-  if (rules.text.find(" ufw-user-input") != std::string::npos) return Firewall::kUfw;
+  if (rules.text.contains(" ufw-user-input")) return Firewall::kUfw;
   if (rules.legacy) return Firewall::kLegacyIptables;
   return rejection.table == "ip filter" ? Firewall::kIptables : Firewall::kNftables;
 }
@@ -173,7 +173,7 @@ std::vector<std::string> HowToOpen(Firewall firewall, const net::Rejection& by,
 /// The network of this node's address.
 Netblock Neighbours(IpAddress own) {
   auto netlink = net::Netlink::Open();
-  const auto addresses = netlink ? netlink->Addresses() : tl::unexpected(netlink.error());
+  const auto addresses = netlink ? netlink->Addresses() : std::unexpected(netlink.error());
   if (!addresses) return Netblock::Of(own);
   const auto found = std::ranges::find(*addresses, own, &net::LinkAddress::address);
   const int length = found == addresses->end() ? 32 : found->prefix_length;

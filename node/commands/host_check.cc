@@ -215,12 +215,12 @@ Finding CheckTemplates(const Config& config) {
   const auto templates = Templates::Load(config.template_path);
   Result<void> checked = templates
                              ? compute::CheckDomainTemplate(*templates, config.guest_architecture)
-                             : Result<void>(tl::unexpected(templates.error()));
+                             : Result<void>(std::unexpected(templates.error()));
   if (checked) checked = net::CheckDnsmasqTemplate(*templates);
   if (checked) checked = net::CheckNatTemplates(*templates);
   if (checked) {
     if (const auto names = images::ReadShortNames(*templates, config.guest_architecture); !names)
-      checked = tl::unexpected(names.error());
+      checked = std::unexpected(names.error());
   }
   if (checked) checked = net::CheckNicTemplate(*templates);
   if (checked) return {"templates", Verdict::kOk, "valid", ""};
@@ -318,7 +318,7 @@ bool KernelHas(const std::string& module) {
   for (const char* list : {"modules.builtin", "modules.dep"}) {
     std::ifstream file(modules / list);
     for (std::string line; std::getline(file, line);) {
-      if (line.find("/" + module + ".ko") != std::string::npos) return true;
+      if (line.contains("/" + module + ".ko")) return true;
     }
   }
   return false;

@@ -94,7 +94,7 @@ Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
   if (flags.from) targets.from = *flags.from == kNoTarget ? "" : Trimmed(*flags.from);
   if (!targets.from.empty()) {
     TRY(CheckMailAddress(targets.from));
-  } else if (server.user.find('@') != std::string::npos) {
+  } else if (server.user.contains('@')) {
     TRY(CheckMailAddress(server.user));
   }
   if (!server.user.empty() && server.password.empty())
@@ -162,7 +162,7 @@ Result<Targets> ReadTargets(const Config& config) {
   const auto setting = OpenStore(config)->cluster.GetOrEmpty(store::kNotifications);
   if (setting) return notify::DecodeTargets(*setting);
   const store::Picture cached = store::RecallPicture(config.storage_path);
-  if (cached.as_of == 0) return tl::unexpected(setting.error());
+  if (cached.as_of == 0) return std::unexpected(setting.error());
   fmt::print(stderr, "Warning: the database is unavailable; using this node's cached settings.\n");
   return notify::DecodeTargets(cached.cluster.notifications);
 }

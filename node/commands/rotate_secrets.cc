@@ -116,7 +116,7 @@ Result<void> SecretsRotation::AwaitEach(
     const bool is_late = std::chrono::steady_clock::now() > deadline;
     const auto nodes = store_.nodes.List();
     if (!nodes && nodes.error().code == Code::kUnavailable && !is_late) continue;
-    if (!nodes) return tl::unexpected(nodes.error());
+    if (!nodes) return std::unexpected(nodes.error());
     std::vector<std::string> waiting;
     for (const NodeRecord& node : *nodes) {
       TRY(CheckTakesPart(node));

@@ -69,7 +69,7 @@ bool IsOutdated(const std::filesystem::path& path, const Config& config, store::
   const auto settings = ReadSettings(path);
   const std::string url = TextAt(settings, "apiurl");
   const auto is_at = [&](std::string_view host) {
-    return (url + "/").find(fmt::format("://{}:{}/", host, config.api_port)) != std::string::npos;
+    return (url + "/").contains(fmt::format("://{}:{}/", host, config.api_port));
   };
   if (!is_at(config.node_ip) && !is_at(config.node_name) && !is_at("127.0.0.1") &&
       !is_at("localhost"))

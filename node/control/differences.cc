@@ -177,7 +177,7 @@ bool NeedsReplacement(const std::vector<Difference>& differences) {
 }
 
 bool HasNewLifetime(const std::vector<Difference>& differences) {
-  return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
+  return std::ranges::contains(differences, "delete_after", &Difference::field);
 }
 
 void NoteDifference(std::vector<Difference>& differences, Difference difference) {

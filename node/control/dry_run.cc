@@ -71,7 +71,7 @@ Result<void> TryNewInstance(Context& context, const Request& request) {
   const auto usable = CheckImagesOf(context, request);
   TRY(CreateInstance(context, request));
   if (usable) return {};
-  return tl::unexpected(InTermsOf(request.body, usable.error()));
+  return std::unexpected(InTermsOf(request.body, usable.error()));
 }
 
 Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
@@ -102,7 +102,7 @@ Result<void> TryNewMembers(Context& context, const Request& request, const Group
     placeholder.group = ForGroup();
     std::vector<std::string> warnings;  // The request for the group has them already.
     const auto made = MakeInstance(context, placeholder, warnings);
-    if (!made) return InField("keep", tl::unexpected(made.error()));
+    if (!made) return InField("keep", std::unexpected(made.error()));
   }
   return {};
 }
@@ -172,7 +172,7 @@ Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
   const auto wanted = TRY(ReadAnswer<std::vector<PortCreate>>(
       IsGiven(step.request, "ports") ? step.request["ports"] : json::array()));
   const auto stays = [&wanted](const PublishedPort& port) {
-    return std::ranges::count(wanted, port.port, &PortCreate::port) > 0;
+    return std::ranges::contains(wanted, port.port, &PortCreate::port);
   };
   if (step.kind == ObjectKind::kGroup) {
     const Group group = TRY(context.store.groups.Find(GroupId(*step.uuid)));
@@ -194,10 +194,10 @@ Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
   return given_up;
 }
 
-tl::unexpected<Error> InStep(std::size_t number, Error error) {
+std::unexpected<Error> InStep(std::size_t number, Error error) {
   error.field =
       fmt::format("steps[{}]{}{}", number, error.field.empty() ? "" : ".request.", error.field);
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 /// The next of the `due` steps deletes a machine. Returns the deletion to take instead, because a

@@ -66,7 +66,7 @@ Result<void> CheckInstanceMetadata(const std::string& key, const json& value) {
 Result<void> CheckAllMetadata(const json& metadata, decltype(&CheckMetadata) check) {
   for (const auto& entry : metadata.items()) {
     const auto checked = check(entry.key(), entry.value());
-    if (!checked) return InField("metadata." + entry.key(), tl::unexpected(checked.error()));
+    if (!checked) return InField("metadata." + entry.key(), std::unexpected(checked.error()));
   }
   return {};
 }

@@ -227,7 +227,7 @@ Result<void> CreateAuthority(const Config& config, store::Store& store) {
 
 Result<bool> HasAuthority(store::Store& store) {
   const auto found = store.cluster.Get(kAuthoritySetting);
-  if (!found && found.error().code != Code::kNotFound) return tl::unexpected(found.error());
+  if (!found && found.error().code != Code::kNotFound) return std::unexpected(found.error());
   return found.has_value();
 }
 

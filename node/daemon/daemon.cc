@@ -96,7 +96,7 @@ Result<std::unique_ptr<Daemon>> Daemon::Build(const Config& config) {
   Ground ground = TRY(PrepareGround(config));
   auto daemon = std::unique_ptr<Daemon>(new Daemon(std::move(ground)));
   if (const auto& refusal = daemon->core_.first.refusal)
-    return tl::unexpected(daemon->EndWith(*refusal));
+    return std::unexpected(daemon->EndWith(*refusal));
   daemon->AddMetrics();
   TRY(daemon->front_.server.Listen());
   TRY(daemon->RecoverFiles());
@@ -140,7 +140,7 @@ Result<void> Daemon::AwaitRegistration() {
     if (done) {
       core_.rows.Tick();
       const auto rows = core_.rows.Fresh();
-      if (!rows) done = tl::unexpected(rows.error());
+      if (!rows) done = std::unexpected(rows.error());
       // This comes before any report on the instances: see GroupStore::DistrustMembers().
       if (rows) log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
     }
@@ -158,7 +158,7 @@ Result<void> Daemon::AwaitRegistration() {
 Result<void> Daemon::RegisterLate() {
   if (registered_) return {};
   const auto found = FetchSecrets(core_.config, *core_.store);
-  auto done = found ? Register() : Result<void>(tl::unexpected(found.error()));
+  auto done = found ? Register() : Result<void>(std::unexpected(found.error()));
   if (!done && done.error().code == Code::kUnavailable) return done;
   if (!done) Abort(done.error());
   if (done) log::Info("the database answers, and knows this node again");
@@ -288,7 +288,7 @@ Result<void> Daemon::Run() {
                   front_.api.context.auth.logins().Save(core_.store->events, when_all_are_due));
   }
   log::IfFailed("saving the rows", SaveRows());
-  if (fatal_) return tl::unexpected(EndWith(*fatal_));
+  if (fatal_) return std::unexpected(EndWith(*fatal_));
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);
   }

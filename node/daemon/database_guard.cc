@@ -43,7 +43,7 @@ Result<void> LoadGuard(const std::set<Netblock>& clients) {
 Result<bool> IsGuardLoaded() {
   net::Nftables nftables = TRY(net::Nftables::Open());
   const auto chain = nftables.Run(fmt::format("list chain inet {} input", kGuardTable));
-  return chain && chain->find("reject") != std::string::npos;
+  return chain && chain->contains("reject");
 }
 
 }  // namespace
@@ -57,8 +57,7 @@ std::set<Netblock> ParseDatabaseClients(std::string list) {
   std::istringstream words(list);
   std::set<Netblock> clients;
   for (std::string word; words >> word;) {
-    if (const auto client =
-            Netblock::Parse(word.find('/') == std::string::npos ? word + "/32" : word))
+    if (const auto client = Netblock::Parse(!word.contains('/') ? word + "/32" : word))
       clients.insert(*client);
   }
   return clients;

@@ -60,8 +60,7 @@ Result<void> Daemon::TakeAuthority(const store::SharedSecret& authority) {
   TRY(TrustAuthority(core_.config, authority));
   TRY(EnsureNodeCertificate(core_.config, *core_.store));
   log::IfFailed("certificates", RefreshCertificates());
-  if (core_.certificates->authorities()->find(store::CertificatesOf({authority.spare})) !=
-      std::string::npos)
+  if (core_.certificates->authorities()->contains(store::CertificatesOf({authority.spare})))
     return {};
   return Fail(Code::kNotReady, "API_TLS_CA is missing the new CA: add the certificates from {}",
               AuthorityPath(core_.config.storage_path).string());

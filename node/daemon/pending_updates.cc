@@ -34,7 +34,7 @@ Result<std::filesystem::path> ProcessOf(const std::string& unit) {
 bool LacksRequiredOptions() {
   const auto process = ProcessOf("sf-database");
   const std::string command = process ? ReadWhole(*process / "cmdline").value_or("") : "";
-  const auto has = [&](const char* option) { return command.find(option) != std::string::npos; };
+  const auto has = [&](const char* option) { return command.contains(option); };
   return has("--wsrep-") && !(has(kRequiredGaleraOptions) && has(kRequiredFlushOption));
 }
 

@@ -204,9 +204,9 @@ std::string ScreenHost(const Config& config) {
 
 std::string LocalUrl(const Config& config) {
   const auto& addresses = config.api_addresses;
-  const bool loopback = std::ranges::find(addresses, "127.0.0.1") != addresses.end();
+  const bool loopback = std::ranges::contains(addresses, "127.0.0.1");
   const std::string& address = loopback ? "127.0.0.1" : addresses.front();
-  const bool ipv6 = address.find(':') != std::string::npos;
+  const bool ipv6 = address.contains(':');
   return fmt::format("{}://{}{}{}:{}", config.api_tls_cert.empty() ? "http" : "https",
                      ipv6 ? "[" : "", address, ipv6 ? "]" : "", config.api_port);
 }

@@ -98,8 +98,8 @@ bool WasLostOnLink(const ClusterState& cluster, const NodeId& node) {
     return false;
   return std::ranges::any_of(cluster.reports, [&](const auto& one) {
     const Result<Report>& report = one.second;
-    return report && (std::ranges::count(report->lossy_peers, node.value) > 0 ||
-                      std::ranges::count(report->unreached_peers, node.value) > 0);
+    return report && (std::ranges::contains(report->lossy_peers, node.value) ||
+                      std::ranges::contains(report->unreached_peers, node.value));
   });
 }
 

@@ -169,11 +169,10 @@ void AddDetail(Finding& finding, std::string_view detail) {
 
 void ExplainSymptoms(const Condition& cause, Findings& found) {
   std::erase_if(found, [&](const Finding& finding) {
-    return std::ranges::count(cause.explains, finding.condition) > 0;
+    return std::ranges::contains(cause.explains, finding.condition);
   });
   for (Finding& finding : found) {
-    if (std::ranges::count(cause.may_explain, finding.condition) > 0)
-      AddDetail(finding, cause.hint);
+    if (std::ranges::contains(cause.may_explain, finding.condition)) AddDetail(finding, cause.hint);
   }
 }
 
@@ -194,7 +193,7 @@ Findings JudgeNode(const Sample& now, const History& history,
     }
   }
   for (const Condition* const condition : Conditions()) {
-    if (std::ranges::count(found, condition, &Finding::condition) > 0)
+    if (std::ranges::contains(found, condition, &Finding::condition))
       ExplainSymptoms(*condition, found);
   }
   return found;

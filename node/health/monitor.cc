@@ -95,7 +95,7 @@ bool Monitor::Holds(const Condition* condition) {
     scraped_ = Judge({Clock::now(), read_()});
     scraped_at_ = Clock::now();
   }
-  return std::ranges::count(scraped_, condition, &Finding::condition) > 0;
+  return std::ranges::contains(scraped_, condition, &Finding::condition);
 }
 
 void Monitor::AddMetrics(Metrics& metrics) {

@@ -52,7 +52,7 @@ std::string MarkdownEscaped(std::string_view text) {
   bool is_code = false;
   for (const char c : text) {
     if (c == '`') is_code = !is_code;
-    if (!is_code && kMarkup.find(c) != std::string_view::npos) result += '\\';
+    if (!is_code && kMarkup.contains(c)) result += '\\';
     result += c;
   }
   return result;

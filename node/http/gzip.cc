@@ -16,7 +16,7 @@ bool AcceptsGzip(std::string_view accept_encoding) {
   std::erase(codings, ' ');
   constexpr std::string_view kWeighted = ",gzip;q=";
   const std::size_t at = codings.find(kWeighted);
-  if (at == std::string::npos) return codings.find(",gzip,") != std::string::npos;
+  if (at == std::string::npos) return codings.contains(",gzip,");
   return std::strtod(&codings[at + kWeighted.size()], nullptr) > 0;
 }
 

@@ -20,7 +20,7 @@ std::string_view Request::Header(std::string_view name) const {
 bool Request::HasCached(std::string_view tag) const {
   if (tag.starts_with("W/")) tag.remove_prefix(2);
   const std::string_view cached = Header("If-None-Match");
-  return !tag.empty() && (cached == "*" || cached.find(tag) != std::string_view::npos);
+  return !tag.empty() && (cached == "*" || cached.contains(tag));
 }
 
 Response ErrorResponse(int status, std::string_view message) {

@@ -39,8 +39,7 @@ Result<bool> ParseRequestLine(std::string_view line, RequestHead& head) {
   head.method = line.substr(0, first);
   head.target = line.substr(first + 1, last - first - 1);
   const std::string_view version = line.substr(last + 1);
-  if (std::find(kMethods.begin(), kMethods.end(), head.method) == kMethods.end() ||
-      head.target.find(' ') != std::string::npos) {
+  if (!std::ranges::contains(kMethods, head.method) || head.target.contains(' ')) {
     return Fail(Code::kInvalid, "the request line has an unknown method or a space in its path");
   }
   if (version != "HTTP/1.1" && version != "HTTP/1.0") {

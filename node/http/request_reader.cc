@@ -101,7 +101,7 @@ Result<std::optional<std::string>> RequestReader::TakeLine(std::size_t limit) {
   auto line = TRY(TakeThrough("\r\n", limit));
   if (!line) return line;
   line->resize(line->size() - 2);
-  if (line->find('\n') != std::string::npos) {
+  if (line->contains('\n')) {
     return Fail(Code::kInvalid, "a line ends in a bare LF");
   }
   return line;

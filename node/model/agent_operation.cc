@@ -85,7 +85,7 @@ std::string ProgramOf(const AgentOperation& operation) {
   word = word.substr(0, word.find_first_of(kBlanks));
   const bool is_path = word.size() <= kMaxLength &&
                        word.find_first_not_of(kPathLetters) == std::string_view::npos &&
-                       std::ranges::count(kShellWords, word) == 0;
+                       !std::ranges::contains(kShellWords, word);
   return is_path ? std::string(word) : "";
 }
 
@@ -109,7 +109,7 @@ bool IsSymbolicMode(std::string_view text) {
   for (;;) {
     Skip(text, "ugoa");
     do {
-      if (text.empty() || std::string_view("+-=").find(text.front()) == std::string_view::npos) {
+      if (text.empty() || !std::string_view("+-=").contains(text.front())) {
         return false;
       }
       text.remove_prefix(1);

@@ -79,7 +79,7 @@ std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
         const bool is_named =
             spec.mac == nic.mac || (spec.with_address && spec.address == nic.ipv4);
         return nic.network == spec.network && spec.with_address != nic.ipv4.empty() &&
-               (is_named || !by_address) && std::ranges::count(matches, &nic) == 0;
+               (is_named || !by_address) && !std::ranges::contains(matches, &nic);
       };
       const auto found = std::ranges::find_if(old, fits);
       if (matches[i] == nullptr && found != old.end()) matches[i] = &*found;
@@ -132,7 +132,7 @@ std::string CanonicalMac(std::string_view text) {
     mac += static_cast<char>(std::tolower(c));
   }
   // The lowest bit of the first byte marks a group address, which no NIC has.
-  const bool group = std::string_view("13579bdf").find(mac[1]) != std::string_view::npos;
+  const bool group = std::string_view("13579bdf").contains(mac[1]);
   return group || mac == "00:00:00:00:00:00" ? std::string() : mac;
 }
 

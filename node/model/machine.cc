@@ -23,7 +23,7 @@ Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
     requests.push_back({*bus, is_cd ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
   }
   auto layout = compute::AssignDevices(requests, MachineOf(spec), spec.has_config_drive());
-  if (!layout) return InField("disk", tl::unexpected(layout.error()));
+  if (!layout) return InField("disk", std::unexpected(layout.error()));
   return layout;
 }
 

@@ -14,7 +14,7 @@ bool HasCd(const Instance& instance) {
   const auto is_iso = [](const DiskSpec& disk) {
     return Lowered(disk.base.value_or("")).ends_with(".iso");
   };
-  return std::ranges::count(instance.disks, "cdrom", &InstanceDisk::type) > 0 ||
+  return std::ranges::contains(instance.disks, "cdrom", &InstanceDisk::type) ||
          std::ranges::any_of(instance.spec.disks, is_iso);
 }
 

@@ -50,7 +50,7 @@ std::set<Ipv6Address> PublicIpv6AddressesOf(const std::vector<NodeRecord>& nodes
 }
 
 bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts) {
-  return ("," + database_hosts).find("," + node.ip + ":") != std::string::npos;
+  return ("," + database_hosts).contains("," + node.ip + ":");
 }
 
 }  // namespace sf

@@ -11,9 +11,7 @@
 namespace sf {
 
 /// Other keys cannot have an @ in their names.
-inline bool IsPerson(std::string_view key_name) {
-  return key_name.find('@') != std::string_view::npos;
-}
+inline bool IsPerson(std::string_view key_name) { return key_name.contains('@'); }
 
 /// Returns the name of a person's key: her address in lower case.
 Result<std::string> ReadEmail(std::string_view text);

@@ -26,7 +26,7 @@ class ScopeOf {
 
   bool is_all() const { return is_all_; }
   bool is_none() const { return !is_all_ && ids_.empty(); }
-  bool Contains(const Id& id) const { return is_all_ || std::ranges::count(ids_, id) > 0; }
+  bool Contains(const Id& id) const { return is_all_ || std::ranges::contains(ids_, id); }
   /// Empty for All().
   const std::vector<Id>& ids() const { return ids_; }
 

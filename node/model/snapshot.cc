@@ -45,7 +45,7 @@ std::int64_t BytesFreedBy(const std::vector<NamedSnapshot>& displaced,
   for (const NamedSnapshot& one : displaced) freed.merge(FilesOf(one));
   for (const BlobId& blob : kept) freed.erase(blob);
   for (const NamedSnapshot& one : all) {
-    if (std::ranges::count(displaced, one.artifact, &NamedSnapshot::artifact) > 0) continue;
+    if (std::ranges::contains(displaced, one.artifact, &NamedSnapshot::artifact)) continue;
     for (const auto& [blob, size] : FilesOf(one)) freed.erase(blob);
   }
   std::int64_t bytes = 0;

@@ -32,7 +32,7 @@ const std::string& SenderAddress(const Targets& targets) {
   if (!targets.from.empty()) return targets.from;
   // Most providers accept only the account's own address as the sender.
   const std::string& user = targets.smtp.user;
-  return user.find('@') != std::string::npos ? user : targets.recipients.front();
+  return user.contains('@') ? user : targets.recipients.front();
 }
 
 Mail ComposeMail(const Targets& targets, const Message& message, const Sender& sender) {

@@ -45,7 +45,7 @@ bool IsHidden(const Alert& absent, const health::Alerts& alerts,
               const std::set<std::string>& silent_nodes) {
   // Which clock is blamed depends on all the others.
   if (absent.name == health::kClockWrong.name)
-    return !silent_nodes.empty() || std::ranges::count(alerts, absent.name, &Alert::name) > 0;
+    return !silent_nodes.empty() || std::ranges::contains(alerts, absent.name, &Alert::name);
   const auto hides = [&](const Alert& cause) {
     // Without the database, nodes cannot judge most of their work.
     const bool lacks_database = cause.name == health::kDatabaseAway.name && cause.subject.empty();

@@ -17,7 +17,7 @@ namespace {
 
 void KeepOnly(const std::vector<Channel>& channels, auto& by_id) {
   std::erase_if(by_id, [&](const auto& one) {
-    return std::ranges::count(channels, one.first, &Channel::id) == 0;
+    return !std::ranges::contains(channels, one.first, &Channel::id);
   });
 }
 

@@ -32,7 +32,7 @@ void AddOptions(CLI::App& app, Settings& settings) {
 }
 
 /// The error for an unknown `argument`.
-tl::unexpected<Error> UnknownArgument(const std::string& argument) {
+std::unexpected<Error> UnknownArgument(const std::string& argument) {
   if (!argument.starts_with("--")) {
     return Fail(Code::kInvalid, "unknown command {}; see sf-node --help", Quotable(argument));
   }

@@ -90,7 +90,7 @@ Result<void> Apply(const ConfigOption& option, const HostFacts& host, Settings& 
   const Setting& setting = settings[name];
   if (const auto set = option.set(config, setting.text); !set) {
     const std::string place = setting.origin == "default" ? name + " (default)" : setting.origin;
-    const bool in_file = setting.origin.find(':') != std::string::npos;
+    const bool in_file = setting.origin.contains(':');
     return Fail(Code::kInvalid, "{}{}: {}", place, in_file ? ": " + name : "", set.error().message);
   }
   return {};
@@ -176,7 +176,7 @@ Result<Invocation> ReadInvocation(const GlobalFlags& flags, Needs needs,
     invocation.description = Describe(settings, invocation.config);
     return CheckTogether(invocation.config);
   }();
-  if (!configured && needs != Needs::kWhatIsReadable) return tl::unexpected(configured.error());
+  if (!configured && needs != Needs::kWhatIsReadable) return std::unexpected(configured.error());
   return invocation;
 }
 

@@ -18,7 +18,7 @@ namespace {
 /// Adds quotes if the value could be read as a comment.
 std::string Quoted(const std::string& value) {
   if (value.find_first_of(" \t#'\"") == std::string::npos) return value;
-  const char quote = value.find('"') == std::string::npos ? '"' : '\'';
+  const char quote = !value.contains('"') ? '"' : '\'';
   return quote + value + quote;
 }
 
@@ -54,7 +54,7 @@ std::string WithOptions(std::string_view text, const OptionTexts& options) {
 
 Result<bool> WriteOptions(const std::filesystem::path& path, const OptionTexts& options) {
   const auto read = ReadTextFile(path);
-  if (!read && read.error().code != Code::kNotFound) return tl::unexpected(read.error());
+  if (!read && read.error().code != Code::kNotFound) return std::unexpected(read.error());
   const std::string before = read.value_or("");
   const std::string after = WithOptions(read ? before : DefaultFile(), options);
   if (after == before) return false;

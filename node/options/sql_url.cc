@@ -60,7 +60,7 @@ Result<std::vector<SqlUrl::Host>> ParseSqlHosts(std::string_view list) {
 std::string ToText(const std::vector<SqlUrl::Host>& hosts) {
   std::string text;
   for (const SqlUrl::Host& host : hosts) {
-    const bool bracket = host.name.find(':') != std::string::npos;
+    const bool bracket = host.name.contains(':');
     text += fmt::format("{}{}:{}", text.empty() ? "" : ",",
                         bracket ? "[" + host.name + "]" : host.name, host.port);
   }
@@ -110,7 +110,7 @@ Result<SqlUrl> ReadSqlUrl(const std::string& text) {
                 "file that its LoadCredential= reads",
                 kept.error().message);
   }
-  if (!kept) return tl::unexpected(kept.error());
+  if (!kept) return std::unexpected(kept.error());
   return ParseSqlUrl(Trimmed(*kept));
 }
 

@@ -58,7 +58,7 @@ function(install_sf package overrides)
   install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
   install(FILES copyright ${SF_MADE}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package})
   # sf contains code of these packages, so their notices go with it. Other systems than Debian have no such files.
-  foreach(library libacl1 libarchive libcli11 libexpected libfmt libmd libsodium libutf8proc libyaml nlohmann-json3)
+  foreach(library libacl1 libarchive libcli11 libfmt libmd libsodium libutf8proc libyaml nlohmann-json3)
     file(REAL_PATH /usr/share/doc/${library}-dev/copyright notice)
     install(FILES ${notice} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/linked RENAME ${library} OPTIONAL)
   endforeach()
@@ -87,6 +87,13 @@ if(NOT SF_CLIENT_ONLY)
   install_script(sf-upgrade "upgrade a cluster of the Shaken Fist cloud")
   # The daemon looks for these beside its own directory: see node/process/own_programs.h.
   install(TARGETS sf-services RUNTIME DESTINATION libexec/shakenfist)
+  # Debian 12 and 13 have an older C++ library. A static copy would not do, because shared libraries use it too.
+  add_custom_command(OUTPUT ${SF_MADE}/libstdc++.so.6 DEPENDS ${SF_CXX_LIBRARY} VERBATIM
+                     COMMAND ${CMAKE_STRIP} -o ${SF_MADE}/libstdc++.so.6 ${SF_CXX_LIBRARY})
+  target_sources(package_files PRIVATE ${SF_MADE}/libstdc++.so.6)
+  install(FILES ${SF_MADE}/libstdc++.so.6 DESTINATION libexec/shakenfist)
+  set_target_properties(sf-node PROPERTIES INSTALL_RPATH $ORIGIN/../libexec/shakenfist)
+  set_target_properties(sf-services PROPERTIES INSTALL_RPATH $ORIGIN)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
           libexec/load-database-profile libexec/in-database-profile
           DESTINATION libexec/shakenfist)

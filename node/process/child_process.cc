@@ -68,7 +68,7 @@ struct Pipe {
   }
 };
 
-tl::unexpected<Error> CannotOpenPipe() {
+std::unexpected<Error> CannotOpenPipe() {
   return Fail(Code::kUnavailable, "cannot open a pipe: {}", std::generic_category().message(errno));
 }
 

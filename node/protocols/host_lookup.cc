@@ -44,7 +44,7 @@ bool IsProxy(const std::string& address, int port) {
     std::string its_port = PartOfUrl(url.c_str(), CURLUPART_PORT);
     if (its_port.empty()) its_port = Lowered(proxy).starts_with("https:") ? "443" : "1080";
     return its_port == std::to_string(port) &&
-           std::ranges::count(AddressesOfHost(HostOfUrl(url)), address) > 0;
+           std::ranges::contains(AddressesOfHost(HostOfUrl(url)), address);
   });
 }
 

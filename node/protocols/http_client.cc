@@ -197,7 +197,7 @@ struct HttpClient::Implementation : CurlHandle {
                            const HttpDownload* download) {
     const CURLcode code = curl_easy_perform(curl);
     if (exchange.body_unwanted) return std::move(exchange.head);
-    if (exchange.sink_error) return tl::unexpected(std::move(*exchange.sink_error));
+    if (exchange.sink_error) return std::unexpected(std::move(*exchange.sink_error));
     if (!exchange.refusal.empty()) {
       return Fail(Code::kTooLarge, "{} {}: {}", method, WithoutCredentials(url), exchange.refusal);
     }

@@ -77,7 +77,7 @@ class CurlStream : public ByteStream {
   std::string first;  ///< received already
 
  private:
-  tl::unexpected<Error> Failure(CURLcode code) const {
+  std::unexpected<Error> Failure(CURLcode code) const {
     return Fail(CurlHandle::ToCode(code), "{}: {}", WithoutCredentials(url_), curl_.Explain(code));
   }
 

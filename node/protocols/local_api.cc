@@ -59,7 +59,7 @@ Result<LocalApi> ReadLocalApi(const std::filesystem::path& storage) {
                 "STORAGE_PATH, pass it with --storage-path",
                 path.string());
   }
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const json api = json::parse(*text, nullptr, false);
   if (!api.is_object() || TextAt(api, "url").empty())
     return Fail(Code::kInternal, "{} is corrupt: restart the node", path.string());

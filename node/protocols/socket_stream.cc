@@ -20,7 +20,7 @@ bool WouldWait() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EI
 
 }  // namespace
 
-tl::unexpected<Error> SocketStream::Failure(int error) {
+std::unexpected<Error> SocketStream::Failure(int error) {
   // EPIPE follows a regular end, or an error that was reported before.
   if (error != EPIPE) broken_by_ = error;
   return Fail(Code::kUnavailable, "{}{}{}", name_, name_.empty() ? "" : ": ",

@@ -26,7 +26,7 @@ class SocketStream : public ByteStream {
   Result<bool> IsConnected();
 
  private:
-  tl::unexpected<Error> Failure(int error);
+  std::unexpected<Error> Failure(int error);
 
   const FileDescriptor socket_;
   const std::string name_;

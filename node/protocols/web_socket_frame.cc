@@ -19,7 +19,7 @@ std::size_t BytesForLength(std::uint64_t length) {
   return length < kInTwoBytes ? 0 : length <= 0xFFFF ? 2 : 8;
 }
 
-tl::unexpected<Error> BrokenProtocol() {
+std::unexpected<Error> BrokenProtocol() {
   return Fail(Code::kInvalid, "the peer violated the WebSocket protocol");
 }
 

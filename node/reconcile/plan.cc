@@ -25,7 +25,7 @@ bool IsUnverifiedRestore(const Instance& instance, const Actual& actual) {
 bool IsLeftToVerification(const std::string& url, const Desired& desired, const Actual& actual) {
   return std::ranges::any_of(desired.instances, [&](const Instance& instance) {
     return IsUnderConstruction(instance.state) && IsUnverifiedRestore(instance, actual) &&
-           std::ranges::count(DisksToMake(instance), url, &InstanceDisk::url) > 0;
+           std::ranges::contains(DisksToMake(instance), url, &InstanceDisk::url);
   });
 }
 
@@ -97,7 +97,7 @@ void PlanBuilt(const Instance& instance, const Desired& desired, const Actual& a
                std::vector<PlannedAction>& actions) {
   PowerFacts facts{.row_is_stale = desired.is_stale};
   if (actual.domains.contains(instance.uuid)) facts.domain = actual.domains.at(instance.uuid);
-  if (facts.domain && std::ranges::count(instance.interfaces, "initial", &Interface::state) > 0) {
+  if (facts.domain && std::ranges::contains(instance.interfaces, "initial", &Interface::state)) {
     if (!desired.is_stale) actions.emplace_back(PlugInterfaces{instance.uuid});
   } else if (const PowerAction action = NextPowerAction(instance, facts);
              action != PowerAction::kNone) {

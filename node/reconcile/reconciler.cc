@@ -22,8 +22,6 @@ template <class... Bodies>
 struct Overloaded : Bodies... {
   using Bodies::operator()...;
 };
-template <class... Bodies>
-Overloaded(Bodies...) -> Overloaded<Bodies...>;  // clang 14 does not deduce it by itself.
 
 /// The instances that have a folder here. Folders with other names are left alone.
 Result<std::set<InstanceId>> ReadFolders(const std::filesystem::path& instances_folder) {
@@ -203,9 +201,9 @@ Result<Reconciler::Comparison> Reconciler::Gather() {
 
 Result<Reconciler::Comparison> Reconciler::WithoutDatabase(const Actual& actual,
                                                            const Error& error) const {
-  if (error.code != Code::kUnavailable) return tl::unexpected(error);
+  if (error.code != Code::kUnavailable) return std::unexpected(error);
   Comparison found = Compare(*rows_.Last(), actual, /*is_stale=*/true);
-  if (found.actions.empty()) return tl::unexpected(error);
+  if (found.actions.empty()) return std::unexpected(error);
   return found;
 }
 
@@ -237,7 +235,7 @@ void Reconciler::OnNoPlan(const Error& error) {
   for (const Instance* const instance : rows->List({.node = settings_.self})) {
     if (IsUnderConstruction(instance->state) || instance->state == InstanceState::kDeleteWait ||
         rows->tasks.snapshots.contains(instance->uuid))
-      steps_.End(instance->uuid.value, tl::unexpected(error), now);
+      steps_.End(instance->uuid.value, std::unexpected(error), now);
   }
   gathering_.BeginIn(1);
 }
@@ -345,7 +343,7 @@ Reconciler::Job Reconciler::JobFor(const PlannedAction& action) {
 Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
   const auto rows = TRY(rows_.Known());
   const auto needed = NeededImages(*rows, store::Records(rows->List({.node = settings_.self})));
-  if (std::ranges::count(needed, url, &NeededImage::url) == 0) return {};
+  if (!std::ranges::contains(needed, url, &NeededImage::url)) return {};
   std::int64_t refresh_asked_us = 0;
   for (const auto& task : rows->tasks.images) {
     if (task.url == url) refresh_asked_us = std::max(refresh_asked_us, task.refresh_asked_us);

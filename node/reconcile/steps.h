@@ -27,7 +27,7 @@ class Steps {
     Took(step, Clock::now() - begun);
     TestPoint(operation_, step);
     if (!result) {
-      return tl::unexpected(
+      return std::unexpected(
           Error{result.error().code, fmt::format("{}: {}", step, result.error().message)});
     }
     return result;

@@ -84,9 +84,7 @@ Result<Table> ReadTable(Session& session, const std::string& name) {
 // ---- out -------------------------------------------------------------------------------------
 
 Result<DumpHead> ReadHead(Session& session, const std::vector<std::string>& tables) {
-  const auto there = [&](const std::string& table) {
-    return std::ranges::count(tables, table) > 0;
-  };
+  const auto there = [&](const std::string& table) { return std::ranges::contains(tables, table); };
   DumpHead head;
   for (const std::string_view before : {std::string_view(), kAside}) {
     const std::string version = fmt::format("{}schema_version", before);
@@ -183,7 +181,7 @@ Result<void> CheckUnused(Session& session, const std::vector<std::string>& table
                 "other clients",
                 Joined(others, [](const Row& row) { return row.Text(0); }));
   }
-  if (std::ranges::count(tables, "nodes") == 0) return {};
+  if (!std::ranges::contains(tables, "nodes")) return {};
   const auto alive =
       TRY(session.Query("SELECT name FROM nodes WHERE state IN ('created', 'stopping')"
                         " AND heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? ORDER BY name",

@@ -33,7 +33,7 @@ std::string ColumnsOf(std::string_view table) {
   Record record;
   ForEachColumn(record, [&](std::string_view column, auto&) {
     if (!list.empty()) list += ", ";
-    if (column.find('(') == column.npos) list.append(table).append(".");
+    if (!column.contains('(')) list.append(table).append(".");
     list += column;
   });
   return list;
@@ -84,7 +84,7 @@ Result<Record> ReadRecord(const Row& row, std::size_t at = 0) {
   ForEachColumn(record, [&](std::string_view, auto& member) {
     if (read) read = ReadColumn(row, at++, member);
   });
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   return record;
 }
 

@@ -152,7 +152,7 @@ Result<void> Read(const nlohmann::json& from, T& value, const std::string& name,
     value = TRY(ReadText(from, name));
     if (rules.is_name) value = WithoutBlankEnd(std::move(value));
     if (source == Source::kRequest && !rules.one_of.empty() &&
-        std::ranges::count(rules.one_of, value) == 0)
+        !std::ranges::contains(rules.one_of, value))
       return NoneOf(name, rules.one_of);
   } else {
     if (value.is_object() && !from.is_object()) return WrongField(name, "is not an object");

@@ -18,9 +18,7 @@ constexpr std::string_view kHaltedByPanic = "---[ end Kernel panic";
 constexpr std::array<std::string_view, 3> kLastWords = {
     "reboot: Restarting system", "reboot: Power down", "reboot: machine restart"};
 
-bool Mentions(std::string_view line, std::string_view words) {
-  return line.find(words) != std::string_view::npos;
-}
+bool Mentions(std::string_view line, std::string_view words) { return line.contains(words); }
 
 bool HasWords(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return std::isalnum(c) != 0; });

@@ -31,28 +31,28 @@ Reason ReasonOfStatus(int status) {
 nlohmann::json ErrorBody(int status, const Error& error) {
   const Reason reason = error.reason == Reason::kUnset ? ReasonOfStatus(status) : error.reason;
   std::string message = error.message;
-  if (status == 404 && message.find(kNotFoundText) == std::string::npos)
+  if (status == 404 && !message.contains(kNotFoundText))
     message = fmt::format("{}: {}", kNotFoundText, message);
   return ToApi(ErrorView{message, status, reason, error.field, error.shortage, error.field_missing,
                          error.other_field, error.unknown_image});
 }
 
-tl::unexpected<Error> MissingField(const std::string& field, std::string_view more) {
+std::unexpected<Error> MissingField(const std::string& field, std::string_view more) {
   auto failure = WrongField(field, "is missing{}", more);
-  failure.value().field_missing = true;
+  failure.error().field_missing = true;
   return failure;
 }
 
-tl::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
-                                const std::string& other, std::string_view more) {
+std::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
+                                 const std::string& other, std::string_view more) {
   auto failure = WrongField(field, "{} {}{}", relation, other, more);
-  failure.value().other_field = other;
+  failure.error().other_field = other;
   return failure;
 }
 
-tl::unexpected<Error> Blame(const std::string& field, Error cause) {
+std::unexpected<Error> Blame(const std::string& field, Error cause) {
   cause.message = fmt::format("{}: {}", field, cause.message);
-  return InField(field, tl::unexpected(std::move(cause)));
+  return InField(field, std::unexpected(std::move(cause)));
 }
 
 }  // namespace sf

@@ -141,37 +141,37 @@ Reason ReasonOfStatus(int status);
 nlohmann::json ErrorBody(int status, const Error& error);
 
 /// Gives `failure` a reason that says more than its code: Because(kInError, Fail(…)).
-inline tl::unexpected<Error> Because(Reason reason, tl::unexpected<Error> failure) {
-  failure.value().reason = reason;
+inline std::unexpected<Error> Because(Reason reason, std::unexpected<Error> failure) {
+  failure.error().reason = reason;
   return failure;
 }
 
-inline tl::unexpected<Error> WithShortage(Shortage shortage, tl::unexpected<Error> failure) {
-  failure.value().shortage = shortage;
+inline std::unexpected<Error> WithShortage(Shortage shortage, std::unexpected<Error> failure) {
+  failure.error().shortage = shortage;
   return failure;
 }
 
 /// Marks in `failure` the field of the request that is at fault.
-inline tl::unexpected<Error> InField(std::string field, tl::unexpected<Error> failure) {
-  failure.value().field = std::move(field);
+inline std::unexpected<Error> InField(std::string field, std::unexpected<Error> failure) {
+  failure.error().field = std::move(field);
   return failure;
 }
 
 /// Returns kInvalid because of `field`. The message is the field's name, followed by the text.
 template <class... Args>
-tl::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Args...> format,
-                                 Args&&... args) {
+std::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Args...> format,
+                                  Args&&... args) {
   return InField(field, Fail(Code::kInvalid, "{} {}", field,
                              fmt::format(format, std::forward<Args>(args)...)));
 }
 
 /// Returns "`field` is missing", followed by `more`.
-tl::unexpected<Error> MissingField(const std::string& field, std::string_view more = "");
+std::unexpected<Error> MissingField(const std::string& field, std::string_view more = "");
 /// Returns "`field` `relation` `other`", followed by `more`.
-tl::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
-                                const std::string& other, std::string_view more = "");
+std::unexpected<Error> WrongPair(const std::string& field, std::string_view relation,
+                                 const std::string& other, std::string_view more = "");
 
 /// Returns `cause` as the fault of `field`. Its message becomes "field: message".
-tl::unexpected<Error> Blame(const std::string& field, Error cause);
+std::unexpected<Error> Blame(const std::string& field, Error cause);
 
 }  // namespace sf

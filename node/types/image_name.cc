@@ -10,15 +10,14 @@
 namespace sf {
 
 bool FitsImageName(unsigned char c) {
-  return std::isalnum(c) != 0 ||
-         std::string_view("._-:+").find(static_cast<char>(c)) != std::string_view::npos;
+  return std::isalnum(c) != 0 || std::string_view("._-:+").contains(static_cast<char>(c));
 }
 
 bool LooksLikeSize(std::string_view word) {
   constexpr std::size_t kLongestUnit = 3;
   const std::size_t digits = std::min(word.find_first_not_of("0123456789.,+- "), word.size());
-  return word.empty() || (digits > 0 && word.size() - digits <= kLongestUnit &&
-                          word.find('/') == std::string_view::npos);
+  return word.empty() ||
+         (digits > 0 && word.size() - digits <= kLongestUnit && !word.contains('/'));
 }
 
 Result<void> CheckImageName(const std::string& name, bool is_short_name) {

@@ -75,7 +75,7 @@ Result<void> CheckIsNoFormula(std::string_view text, std::string_view what) {
               what, text);
 }
 
-tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed) {
+std::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed) {
   if (allowed.size() == 2) return WrongField(name, "must be {} or {}", allowed[0], allowed[1]);
   return WrongField(name, "must be {} or {}", fmt::join(allowed.first(allowed.size() - 1), ", "),
                     allowed.back());

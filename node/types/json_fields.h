@@ -36,7 +36,7 @@ bool LooksLikeFormula(std::string_view text);
 Result<void> CheckIsNoFormula(std::string_view text, std::string_view what);
 
 /// Returns kInvalid, because the field `name` has none of the `allowed` values.
-tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed);
+std::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed);
 
 /// Returns the value at `key`, or nullptr if it counts as absent by these rules.
 const nlohmann::json* FindField(const nlohmann::json& object, const char* key,

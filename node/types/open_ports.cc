@@ -29,7 +29,7 @@ std::vector<std::string> PortWordsOf(const json& entries) {
 Result<std::optional<AdmittedPorts>> ParseOpenPorts(const json& given, const std::string& field) {
   if (given.is_null()) return std::nullopt;
   const auto words = PortWordsOf(given.is_array() ? given : json::array({given}));
-  if (words == std::vector<std::string>{"all"}) return AdmittedPorts();
+  if (words.size() == 1 && words.front() == "all") return AdmittedPorts();
   // A script with an unset variable must not open all ports.
   if (words.empty()) return WrongField(field, "is empty; name the ports, like 22,443, or all");
   AdmittedPorts ports;
@@ -58,7 +58,7 @@ json ShowOpenPorts(const AdmittedPorts& ports) {
   return list;
 }
 
-tl::unexpected<Error> PortsAreMissing(const std::string& field) {
+std::unexpected<Error> PortsAreMissing(const std::string& field) {
   return MissingField(field,
                       ": a new floating address needs the ports to open, like 22,443, or "
                       "all for every port");

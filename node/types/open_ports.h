@@ -41,6 +41,6 @@ Result<std::optional<AdmittedPorts>> ParseOpenPorts(const nlohmann::json& given,
 nlohmann::json ShowOpenPorts(const AdmittedPorts& ports);
 
 /// Refuses a new floating address whose request lacks `field`, which may be a flag.
-tl::unexpected<Error> PortsAreMissing(const std::string& field);
+std::unexpected<Error> PortsAreMissing(const std::string& field);
 
 }  // namespace sf

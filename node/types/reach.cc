@@ -96,9 +96,9 @@ Reach DefaultReach(const std::string& setting) {
   return reach.empty() ? Reach{kInternet} : reach;
 }
 
-bool IsIpv6Entry(const std::string& entry) { return entry.find(':') != std::string::npos; }
+bool IsIpv6Entry(const std::string& entry) { return entry.contains(':'); }
 
-bool IsNetblockEntry(const std::string& entry) { return entry.find('/') != std::string::npos; }
+bool IsNetblockEntry(const std::string& entry) { return entry.contains('/'); }
 
 nlohmann::json ReachView(const Reach& reach) {
   if (reach.empty()) return nullptr;
@@ -118,8 +118,8 @@ Reach Narrowed(const Reach& one, const Reach& other) {
       if (Covers(a, b) || Covers(b, a)) both.insert(Covers(a, b) ? b : a);
     }
   }
-  const bool one_has_internet = std::ranges::count(one, kInternet) > 0;
-  const bool other_has_internet = std::ranges::count(other, kInternet) > 0;
+  const bool one_has_internet = std::ranges::contains(one, kInternet);
+  const bool other_has_internet = std::ranges::contains(other, kInternet);
   if (one_has_internet != other_has_internet)
     std::ranges::copy_if(one_has_internet ? other : one, std::inserter(both, both.end()),
                          IsPartOfInternet);

@@ -24,7 +24,7 @@ inline bool HasAgentChannel(const std::vector<std::string>& side_channels) {
 inline std::vector<std::string> SerialPorts(const std::vector<std::string>& side_channels) {
   std::vector<std::string> ports;
   const auto add = [&ports](const std::string& name) {
-    if (std::ranges::count(ports, name) == 0) ports.push_back(name);
+    if (!std::ranges::contains(ports, name)) ports.push_back(name);
   };
   std::ranges::for_each(side_channels, add);
   if (HasAgentChannel(side_channels)) add(kAgentChannel);

@@ -45,16 +45,16 @@ Result<void> CheckNewTag(const std::string& tag) {
     return Fail(Code::kInvalid,
                 "a tag must not contain control characters, or begin or end with a space");
   }
-  if (tag.find(',') != std::string::npos)
+  if (tag.contains(','))
     return Fail(Code::kInvalid, "tag '{}' contains a comma; specify each tag separately", tag);
   return CheckIsNoFormula(tag, "tag");
 }
 
 Result<void> CheckNewTags(const Tags& present, const Tags& wanted, const std::string& field) {
   for (const std::string& tag : wanted) {
-    if (std::ranges::count(present, tag) > 0) continue;
+    if (std::ranges::contains(present, tag)) continue;
     if (const auto checked = CheckNewTag(tag); !checked)
-      return InField(field, tl::unexpected(checked.error()));
+      return InField(field, std::unexpected(checked.error()));
   }
   return {};
 }
@@ -63,7 +63,7 @@ Tags TagChange::AppliedTo(Tags tags) const {
   for (const std::string& tag : remove)
     std::erase_if(tags, [&tag](const std::string& own) { return IsSameTag(own, tag); });
   for (const std::string& tag : add) {
-    if (std::ranges::count(tags, tag) == 0) tags.push_back(tag);
+    if (!std::ranges::contains(tags, tag)) tags.push_back(tag);
   }
   return tags;
 }

@@ -15,7 +15,7 @@ void Try(std::string_view input) {
   if (const auto* stored = std::get_if<StoredImage>(&*ref)) SF_CHECK(!stored->name.empty());
   const auto* const image = std::get_if<ImageUrl>(&*ref);
   if (image == nullptr) return;
-  SF_CHECK(image->url.find('#') == std::string::npos);
+  SF_CHECK(!image->url.contains('#'));
   const Result<ImageUrl> again = ParseImageUrl(ToString(*image));
   SF_CHECK(again && again->url == image->url && again->sha256 == image->sha256);
 }

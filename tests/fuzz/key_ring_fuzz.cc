@@ -15,7 +15,7 @@ void Try(std::string_view input) {
     for (std::size_t i = 0; i + kTelling <= input.size(); ++i) {
       const std::string_view part = input.substr(i, kTelling);
       const bool digits = part.find_first_not_of("0123456789abcdefABCDEF") == part.npos;
-      SF_CHECK(!digits || ring.error().message.find(part) == std::string::npos);
+      SF_CHECK(!digits || !ring.error().message.contains(part));
     }
     return;
   }

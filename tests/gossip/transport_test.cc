@@ -167,7 +167,7 @@ TEST_CASE("Sentinels: a member is watched by those that would confirm a suspicio
     const auto watchers = ring.Confirmers(member, 3);
     for (const Member& watcher : members) {
       const bool watches = SubjectsOf(watcher, members, 3).contains(member.said.address);
-      CHECK(watches == (std::ranges::find(watchers, &watcher) != watchers.end()));
+      CHECK(watches == (std::ranges::contains(watchers, &watcher)));
     }
   }
 }

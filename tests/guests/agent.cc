@@ -73,7 +73,7 @@ std::string Read(const std::string& path) {
 
 void Send(const json& packet) {
   const std::string body = packet.dump(-1, ' ', false, json::error_handler_t::replace);
-  char head[kHeadBytes + 1];
+  char head[2 * kHeadBytes];  // Room for any size.
   std::snprintf(head, sizeof(head), "%s[%08zu]", kMarker, body.size());
   const std::string bytes = head + body;
   for (std::size_t sent = 0; sent < bytes.size();) {

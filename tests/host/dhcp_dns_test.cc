@@ -148,8 +148,7 @@ TEST_CASE("Services: local names are answered locally, with and without other se
                    Contains("answer") && !Contains("NXDOMAIN") && !Contains("REFUSED"));
       };
       // A dnsmasq that has just been started loses what comes before it listens.
-      CHECK(Eventually(
-          [&] { return answer("a", "guest-0").find("10.1.0.10\n") != std::string::npos; }));
+      CHECK(Eventually([&] { return answer("a", "guest-0").contains("10.1.0.10\n"); }));
       has_no("aaaa", "guest-0");
       CHECK_THAT(answer("a", "guest-0.sf.internal"), Contains("10.1.0.10\n"));
       has_no("aaaa", "guest-0.sf.internal");
@@ -164,8 +163,7 @@ TEST_CASE("Services: local names are answered locally, with and without other se
     const int dnsmasq = served.Dnsmasq(network);
     network.records = {{.name = "cache.internal", .address = network.netblock.At(78)}};
     served.Want({network});
-    CHECK(Eventually(
-        [&] { return answer("a", "cache.internal").find("10.1.0.78\n") != std::string::npos; }));
+    CHECK(Eventually([&] { return answer("a", "cache.internal").contains("10.1.0.78\n"); }));
     CHECK_THAT(answer("a", "db.internal"), Catch::Matchers::Contains("REFUSED"));
     CHECK(served.Dnsmasq(network) == dnsmasq);
     network.records = {{.name = "db.internal", .address = network.netblock.At(77)}};

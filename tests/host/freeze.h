@@ -19,7 +19,7 @@ inline void FreezeProcess(pid_t pid) {
   const auto stopped = [pid] {
     std::string stat;
     std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), stat);
-    return stat.find(") T ") != std::string::npos;
+    return stat.contains(") T ");
   };
   REQUIRE(::kill(pid, SIGSTOP) == 0);
   REQUIRE(Eventually(stopped));

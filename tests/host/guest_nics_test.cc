@@ -356,7 +356,7 @@ TEST_CASE("GuestNics: foreign links and the table of another cluster are not cha
     REQUIRE(nics.Remove(nic.instance));
     REQUIRE(nics.Keep({}, nics.Read().value()));
     CHECK(netlink.FindLink(TapName(nic.interface)));
-    CHECK(Listed().find("shakenfist_00000000") != std::string::npos);
+    CHECK(Listed().contains("shakenfist_00000000"));
     CHECK(nics.Make(std::array<GuestNic, 1>{GuestNic{.vni = 6}}).error().code ==
           sf::Code::kNotReady);
   });

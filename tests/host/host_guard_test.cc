@@ -54,7 +54,7 @@ std::string Received() {
   for (const char* file : {"snmp", "snmp6"}) {
     std::ifstream counters(std::string("/proc/thread-self/net/") + file);
     for (std::string line; std::getline(counters, line);) {
-      if (line.find("6Out") == line.npos) all += line + '\n';
+      if (!line.contains("6Out")) all += line + '\n';
     }
   }
   return all;
@@ -137,7 +137,7 @@ TEST_CASE("HostGuard: the mesh stays tracked behind a filter that opens its port
                     " add rule inet own in {} udp dport 4789 accept",
                     only_new ? "ct state new" : "")));
     REQUIRE(node.guard.Keep({}));
-    CHECK((Listed().find("notrack") == std::string::npos) == only_new);
+    CHECK((!Listed().contains("notrack")) == only_new);
   });
 }
 

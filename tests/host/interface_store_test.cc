@@ -307,7 +307,7 @@ TEST_CASE(
   CHECK(store.Get(id).interfaces.at(2).state == "error");
   CHECK(store.events.List({.object_type = "instance", .object = id.value, .limit = 1})
             ->at(0)
-            .message.find("no slot") != std::string::npos);
+            .message.contains("no slot"));
 
   while (store.Get(id).interfaces.size() < kMaxInterfaces) REQUIRE(add(store.In(back)));
   CHECK(add(store.In(back)).error().code == Code::kInvalid);

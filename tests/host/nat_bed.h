@@ -55,7 +55,7 @@ class Station {
   bool Reaches(const std::string& address, int seconds = 5) const {
     return Run(fmt::format("for i in $(seq {}); do ping -c 1 -W 1 {} && break; done", seconds,
                            address))
-               .find("1 received") != std::string::npos;
+        .contains("1 received");
   }
 
  private:

@@ -194,8 +194,7 @@ TEST_CASE("Nat: guests are let through even if Docker drops forwarded packets", 
     CHECK_THAT(Shell("iptables -S DOCKER-USER"),
                Contains("-i sf-out-+") && Contains("-o sf-out-+") && Contains("-j RETURN"));
     host.Resign();
-    CHECK(Eventually(
-        [] { return Shell("iptables -S DOCKER-USER").find("sf-out") == std::string::npos; }));
+    CHECK(Eventually([] { return !Shell("iptables -S DOCKER-USER").contains("sf-out"); }));
   });
 }
 
@@ -207,7 +206,7 @@ TEST_CASE("Nat: a killed sf-services leaves nothing that has an effect, and the 
     REQUIRE(host.outside.Reaches("192.168.20.5"));
     CHECK_THAT(Shell("nft list tables"), Contains("shakenfist_7e57c0de"));
     host.Kill();
-    CHECK(Eventually([] { return Shell("ip route").find("192.168.20") == std::string::npos; }));
+    CHECK(Eventually([] { return !Shell("ip route").contains("192.168.20"); }));
     // This table only concerns links that are gone.
     CHECK(Shell("nft list tables") == "table ip shakenfist_7e57c0de_sources\n");
     host.outside.Run("ip neighbour flush all");
@@ -218,8 +217,7 @@ TEST_CASE("Nat: a killed sf-services leaves nothing that has an effect, and the 
     host.Want();
     host.Start();
     CHECK(host.outside.Reaches("192.168.20.5"));
-    CHECK(Eventually(
-        [] { return Shell("ip neighbour show proxy").find("192.168.20.6") == std::string::npos; }));
+    CHECK(Eventually([] { return !Shell("ip neighbour show proxy").contains("192.168.20.6"); }));
     host.Kill();
     Netlink netlink = Netlink::Open().value();
     CHECK(Egress(netlink).Clear(kCluster, host.egress));
@@ -261,8 +259,7 @@ TEST_CASE("Nat: a new holder tells the outside where floating addresses are now"
         "ip neighbour replace 192.168.20.5 lladdr 02:00:00:00:00:99 dev eth0 nud stale");
     host.Start();
     CHECK(Eventually([&] {
-      return host.outside.Run("ip neighbour show 192.168.20.5").find("02:00:00:00:00:99") ==
-             std::string::npos;
+      return !host.outside.Run("ip neighbour show 192.168.20.5").contains("02:00:00:00:00:99");
     }));
   });
 }

@@ -288,7 +288,7 @@ TEST_CASE(
   const auto done = Race(9, [&](int i) -> Result<void> {
     if (i == 4) return store.networks.Delete(id, true);
     const auto made = store.CreateIn({id});
-    if (!made) return tl::unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     return {};
   });
   REQUIRE(done[4]);

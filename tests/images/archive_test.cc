@@ -100,9 +100,10 @@ TEST_CASE("Archive: an ISO volume has its label in both descriptors, and files h
   const std::string image = test::ReadFile(path);
   CHECK(image.substr(32769, 5) == "CD001");
   CHECK(image.substr(32808, 32) == "config-2" + std::string(24, ' '));
-  CHECK(image.find(std::string("\0c\0o\0n\0f\0i\0g\0-\0"
-                               "2",
-                               16)) != std::string::npos);
+  CHECK(
+      image.contains(std::string("\0c\0o\0n\0f\0i\0g\0-\0"
+                                 "2",
+                                 16)));
 
   const auto isoinfo = [&](const std::string& names, const std::string& file) {
     const auto output = RunChild({"isoinfo", names, "-i", path.string(), "-x", file}, {});

@@ -46,7 +46,7 @@ TEST_CASE("ConfigDrive: the agent comes as a boothook that a shell can read") {
   spec.has_agent = true;
   const std::string hook = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
   CHECK(hook.starts_with("#cloud-boothook\n#!/bin/sh\n"));
-  CHECK(hook.find("    main()\nEND_OF_AGENT\n") != std::string::npos);
+  CHECK(hook.contains("    main()\nEND_OF_AGENT\n"));
   CHECK(RunChild({"sh", "-n", "-c", hook}, {}));
 }
 
@@ -109,7 +109,7 @@ TEST_CASE("ConfigDrive: a plain instance gets its name, in both versions of the 
     CHECK(drive.Read("vendor_data.json", version) == "{}");
     CHECK(drive.Read("vendor_data2.json", version) == "{}");
   }
-  CHECK(drive.List().find("user_data") == std::string::npos);
+  CHECK(!drive.List().contains("user_data"));
 }
 
 TEST_CASE("ConfigDrive: texts of users arrive unchanged") {
@@ -178,7 +178,7 @@ TEST_CASE("ConfigDrive: cloudbase-init, nuageinit and Ignition find what they ne
   // cloudbase-init (osconfigdrive/windows.py) and Ignition (providers/openstack) need the label.
   const auto about =
       RunChild({"isoinfo", "-d", "-i", (drive.directory / "drive.iso").string()}, {});
-  CHECK(about->find("Volume id: config-2\n") != std::string::npos);
+  CHECK(about->contains("Volume id: config-2\n"));
   // Ignition reads this file unchanged.
   CHECK(drive.Read("user_data") == *spec.user_data);
   // cloudbase-init (baseopenstackservice.py) and nuageinit use all values of public_keys.

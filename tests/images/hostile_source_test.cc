@@ -98,7 +98,7 @@ TEST_CASE("Hostile source: if the server cannot resume, the transfer starts agai
                                      .cuts = 1});
   REQUIRE(fetched);
   CHECK(fetched->sha256 == Sha256(Disk()));
-  const bool asked = source.server.Requests("/image")[1].find("Range: ") != std::string::npos;
+  const bool asked = source.server.Requests("/image")[1].contains("Range: ");
   CHECK(asked == !weak);
 }
 

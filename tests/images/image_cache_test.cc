@@ -199,7 +199,7 @@ TEST_CASE("ImageCache: if the request that transfers is cancelled, the others co
   bool went_on = false;
   std::thread leader([&] {
     const auto image = scene.cache.Fetch(scene.At("/disk"), {}, impatient.get_token());
-    gave_up = !image && image.error().message.find("cancelled") != std::string::npos;
+    gave_up = !image && image.error().message.contains("cancelled");
   });
   scene.server.AwaitRequests("/disk", 1);
   scene.server.Put("/disk", {.body = test::RawDisk(1 << 20)});

@@ -14,7 +14,7 @@ import unittest
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(versions VERSION 0.2.0 LANGUAGES NONE)
 include(node/package/version.cmake)
 file(WRITE ${CMAKE_BINARY_DIR}/names "${SF_RELEASE} ${SF_PACKAGE_VERSION}")

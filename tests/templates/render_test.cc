@@ -41,7 +41,7 @@ class Folder {
 sf::Result<std::string> Render(const std::string& text, const nlohmann::json& values) {
   const Folder folder(text);
   const auto templates = Templates::Load(folder.path());
-  if (!templates) return tl::unexpected(templates.error());
+  if (!templates) return std::unexpected(templates.error());
   return templates->Render("domain.xml", values);
 }
 

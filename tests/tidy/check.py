@@ -129,10 +129,8 @@ MAX_SCRIPT_COLUMNS = 140
 
 EMPTY_NAME = re.compile(r"(Manager|Helper|Util)s?\b")
 SHELL = re.compile(r"(?<![\w.>])(?:std::|::)?(system|popen)\s*\(")
-# If a TRY leaves a braced list, g++ 12 never destroys the elements that were already made.
+# If a TRY leaves a braced list, g++ never destroys the elements that were already made.
 LEAKS = re.compile(r"\{[^{}]*,[^{}]*\bTRY\(|^\s+\.\w+ = .*\bTRY\(")
-# In C++20, the temporary is destroyed before the first iteration.
-DANGLES = re.compile(r"\bfor \(.* : .*\)(->\w+|\.value\(\))\)")
 # Paths that only exist on one developer's machine.
 PRIVATE_PATH = re.compile(r"(?<![\w.$}])/(home|Users|wor[k]|root)/[\w.]")
 
@@ -341,8 +339,6 @@ def check_cpp(path, text):
             yield number, "a shell: start the program itself, with an argument vector"
         if LEAKS.search(line):
             yield number, "a TRY inside a braced list leaks what is before it: give it a name first"
-        if DANGLES.search(line):
-            yield number, "a loop over a part of a temporary outlives it: give the whole a name first"
     if not path.startswith("tests/"):
         yield from check_includes(path, text)
     elif "#include <catch2/" in text and path not in CATCH:

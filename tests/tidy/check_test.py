@@ -159,11 +159,6 @@ class Rules(unittest.TestCase):
         self.catches("leaks", "node/x.cc", HEAD + 'return Json({{"token", TRY(Token())}});\n')
         self.passes("node/x.cc", HEAD + 'return Json({{"token", token}}, TRY(Token()));\n')
 
-    def test_no_loop_over_a_part_of_a_temporary(self):
-        self.catches("outlives", "node/x.cc", HEAD + "for (const A& a : List().value()) {\n")
-        self.catches("outlives", "tests/x.cc", HEAD + "for (const A& a : view_()->members) F(a);\n")
-        self.passes("node/x.cc", HEAD + "for (const A& a : *view->members) F(a)->b();\n")
-
     def test_pure_code_reads_no_clock(self):
         self.catches("pure code", "gossip/probe.cc", HEAD + "auto t = steady_clock::now();\n")
         self.catches("pure code", "node/control/instances/scheduler.cc", HEAD + "#include <thread>\n")

@@ -44,7 +44,7 @@ def clang_tidy(source, checked, build):
     """Reports only findings in the files `checked`, so that old headers stay out."""
     line_filter = json.dumps([{"name": path} for path in checked])
     flags = ("-w", "-ferror-limit=0", '-DSF_RELEASE=""', "-Xclang", "-analyzer-config", "-Xclang", f"mode={ANALYSIS}")
-    return ["clang-tidy", "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}",
+    return ["clang-tidy-22", "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}",
             *(f"--extra-arg={flag}" for flag in flags), source]
 
 

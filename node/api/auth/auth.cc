@@ -109,7 +109,7 @@ Result<NamespaceKey> Auth::FindKey(const NamespaceId& name_space,
     const auto key = std::ranges::find_if(*stored, is_it);
     if (key != stored->end()) return *key;
   } else if (stored.error().code != Code::kNotFound) {
-    return tl::unexpected(stored.error());
+    return std::unexpected(stored.error());
   }
   return Fail(Code::kUnauthorized, "{}", refusal);
 }
@@ -120,7 +120,7 @@ bool Auth::MayTry(const NamespaceId& name_space, const std::string& source) {
   return may;
 }
 
-tl::unexpected<Error> Auth::TooManyFailures(const std::string& source) {
+std::unexpected<Error> Auth::TooManyFailures(const std::string& source) {
   return Because(
       Reason::kTooManyRequests,
       Fail(Code::kUnavailable, "too many failed logins from {}; try again later", source));
@@ -161,7 +161,7 @@ Result<Auth::Match> Auth::FindSecret(const NamespaceId& name_space, const std::s
         kRefusal);
     hashes_.GiveBack(name_space);
   }
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   known_.Remember(found->hash, key);
   return Match{*found, EndOf(*found)};
 }
@@ -171,10 +171,10 @@ Result<Auth::Match> Auth::FindPerson(const NamespaceId& name_space,
   const auto claims = Verify(WithoutLineEnd(login_token.substr(login_token.rfind(':') + 1)));
   if (claims && (!claims->is_login_token || claims->name_space != name_space))
     return Fail(Code::kUnauthorized, "token refused: it is no login token for this namespace");
-  auto key = claims ? KeyOf(*claims) : tl::unexpected(claims.error());
+  auto key = claims ? KeyOf(*claims) : std::unexpected(claims.error());
   if (key) return Match{*key, claims->end};
   if (key.error().code == Code::kUnauthorized) key.error().message += "; run sf login again";
-  return tl::unexpected(key.error());
+  return std::unexpected(key.error());
 }
 
 Result<Auth::Match> Auth::Attempt(const NamespaceId& name_space, const std::string& key,

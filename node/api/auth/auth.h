@@ -53,7 +53,7 @@ class Auth {
   /// Whether an address may try a key of a namespace: not after many wrong ones. Call before
   /// LogIn().
   bool MayTry(const NamespaceId& name_space, const std::string& source);
-  static tl::unexpected<Error> TooManyFailures(const std::string& source);
+  static std::unexpected<Error> TooManyFailures(const std::string& source);
   /// Counts an attempt that MayTry() has allowed. LogIn() calls this by itself.
   void EndAttempt(const NamespaceId& name_space, const std::string& source, bool is_good,
                   bool is_wrong);

@@ -110,7 +110,7 @@ Result<json> CheckIdToken(const std::string& token, const SsoProvider& provider,
   if (TextAt(claims, "iss") != provider.issuer) return refuse("it is from another issuer (iss)");
   const json client = provider.client_id;
   const json audience = claims["aud"].is_array() ? claims["aud"] : json::array({claims["aud"]});
-  if (std::ranges::count(audience, client) == 0) return refuse("it is for another client (aud)");
+  if (!std::ranges::contains(audience, client)) return refuse("it is for another client (aud)");
   if (claims.value("azp", audience.size() == 1 ? client : json()) != client)
     return refuse("it is for another client (azp)");
   if (!claims["exp"].is_number() || !claims["iat"].is_number())
@@ -171,7 +171,7 @@ Result<SsoProvider> DiscoverProvider(const SsoRequest& wanted, const NodeId& sel
                              .email_claim = std::string(Trimmed(wanted.email_claim.value_or("")))});
   if (provider) return provider;
   // After a 503, a client would ask the other nodes, and then blame the cluster.
-  return tl::unexpected(AtSsoStep("discovery", self, {Code::kInvalid, provider.error().message}));
+  return std::unexpected(AtSsoStep("discovery", self, {Code::kInvalid, provider.error().message}));
 }
 
 Result<Identity> RedeemCode(const SsoProvider& provider, const SsoLoginRequest& request,

@@ -134,8 +134,8 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
   };
   const auto done = HttpClient().Download(download, on_head, sink);
   free_.GiveBack();
-  if (refusal) return tl::unexpected(*refusal);
-  if (!done && done.error().code == Code::kCorrupt) return tl::unexpected(done.error());
+  if (refusal) return std::unexpected(*refusal);
+  if (!done && done.error().code == Code::kCorrupt) return std::unexpected(done.error());
   if (!done) {
     return Fail(Code::kUnavailable, "node {} is not responding: {}", node, done.error().message);
   }

@@ -62,8 +62,8 @@ Result<void> PeerBlobs::Read(const NodeId& node, const BlobId& blob, std::uint64
     return !refusal;
   };
   const auto done = HttpClient().Download(download, on_head, sink, stop);
-  if (refusal) return tl::unexpected(*refusal);
-  if (!done) return tl::unexpected(done.error());
+  if (refusal) return std::unexpected(*refusal);
+  if (!done) return std::unexpected(done.error());
   return {};
 }
 

@@ -44,7 +44,7 @@ Result<health::Report> RequestReport(Context& api, const NodeId& node,
 
 Result<health::Report> AskOneForHealth(Context& api, const NodeId& node) {
   if (node == api.self) return health::Report{api.full_health_report(), health::ClockOffset()};
-  const health::Report report = TRY(RequestReport(api, node, /*ahead=*/{}));
+  health::Report report = TRY(RequestReport(api, node, /*ahead=*/{}));
   if (!report.clock || report.clock->IsTolerable()) return report;
   // The node may have refused the token for its date, and left out all that only nodes may see.
   const auto ahead = std::chrono::duration_cast<system_clock::duration>(report.clock->Proven());

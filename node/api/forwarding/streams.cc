@@ -184,7 +184,7 @@ class Streams::Refusal : public SocketStream {
     return std::unique_ptr<ByteStream>(new Refusal(std::move(socket), std::move(why)));
   }
 
-  Result<Arrival> Read(std::string& /*bytes*/) override { return tl::unexpected(why_); }
+  Result<Arrival> Read(std::string& /*bytes*/) override { return std::unexpected(why_); }
 
  private:
   Refusal(FileDescriptor socket, Error why)

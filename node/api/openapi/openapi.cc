@@ -77,7 +77,7 @@ std::set<int> ErrorsOf(const Route& route) {
   const Operation& endpoint = route.endpoint;
   std::set<int> errors(endpoint.errors.begin(), endpoint.errors.end());
   errors.erase(0);
-  if (endpoint.path.find('{') != std::string_view::npos) errors.insert({400, 404});
+  if (endpoint.path.contains('{')) errors.insert({400, 404});
   if (!route.request->fields.empty()) errors.insert(400);
   if (endpoint.access == Access::kPublic) return errors;
   errors.insert({401, 503});

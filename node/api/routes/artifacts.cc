@@ -16,9 +16,8 @@ namespace {
 /// The possible sources for `ref`: a source itself, or the name of an upload or a label, NAME or
 /// NAMESPACE/NAME.
 std::vector<std::string> SourcesCalled(const std::string& ref, const NamespaceId& own) {
-  if (ref.find(':') != std::string::npos) return {ref};
-  const std::string path =
-      ref.find('/') == std::string::npos ? fmt::format("{}/{}", own, ref) : ref;
+  if (ref.contains(':')) return {ref};
+  const std::string path = !ref.contains('/') ? fmt::format("{}/{}", own, ref) : ref;
   return {"sf://upload/" + path, "sf://label/" + path};
 }
 

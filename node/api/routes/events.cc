@@ -53,7 +53,7 @@ Result<std::vector<Event>> FindEvents(const store::EventStore& events, const Cal
                                       const Owners& owners = {std::nullopt}) {
   filter.limit = query.limit;
   filter.type = query.event_type;
-  if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0)
+  if (filter.type && !std::ranges::contains(kEventTypes, *filter.type))
     return NoneOf("event_type", kEventTypes);
   const auto rank = [&](const Event& event) { return filter.window ? event.position : -event.id; };
   std::vector<Event> found;

@@ -171,7 +171,7 @@ Answer ChangePower(Context& api, const Call& call) {
   if (request == PowerRequest::kPowerOff) api.control.wake(instance.node);
   if (!warnings && starts)
     warnings.error() = control::AdviseOnRefusedStart(api.control, instance, warnings.error());
-  if (!warnings) return tl::unexpected(warnings.error());
+  if (!warnings) return std::unexpected(warnings.error());
   call.warnings.insert(call.warnings.end(), warnings->begin(), warnings->end());
   return Respond(call, Result<void>());
 }

@@ -21,7 +21,7 @@ SsoView ViewOfProvider(const SsoProvider& provider, const store::Picture& rows) 
   if (!provider.email_claim.empty()) view.email_claim = provider.email_claim;
   for (const NodeRecord& node : rows.nodes) {
     const std::string url = node.public_url + std::string(endpoints::kGetWebPage.path);
-    if (!node.public_url.empty() && std::ranges::count(view.redirect_urls, url) == 0)
+    if (!node.public_url.empty() && !std::ranges::contains(view.redirect_urls, url))
       view.redirect_urls.push_back(url);
   }
   return view;
@@ -68,8 +68,9 @@ Result<SsoLoginView> Redeem(Context& api, const SsoLoginRequest& request) {
   TRY(control::CheckIsSet(provider));
   // A provider that hangs must leave threads for the users of keys.
   if (!api.provider_calls.Take()) {
-    return tl::unexpected(AtSsoStep("the token request", api.self,
-                                    {Code::kUnavailable, "too many concurrent logins; try again"}));
+    return std::unexpected(
+        AtSsoStep("the token request", api.self,
+                  {Code::kUnavailable, "too many concurrent logins; try again"}));
   }
   auto redeemed = RedeemCode(provider, request, api.self);
   api.provider_calls.GiveBack();
@@ -79,7 +80,7 @@ Result<SsoLoginView> Redeem(Context& api, const SsoLoginRequest& request) {
   const auto memberships =
       control::ClaimInvitations(api.control, provider, person.email, person.subject);
   const auto refuse = [&api](const Error& error) {
-    return tl::unexpected(AtSsoStep("the invitation", api.self, error));
+    return std::unexpected(AtSsoStep("the invitation", api.self, error));
   };
   if (!memberships) return refuse(memberships.error());
   const std::chrono::seconds lifetime =

@@ -77,7 +77,7 @@ Answer PassOn(Context& api, const Upload& upload, const Call& call, std::optiona
     }));
     return answer && piece.body.empty() ? Result<void>() : send();
   }();
-  if (!sent && (!answer || answer->status == 200)) return tl::unexpected(sent.error());
+  if (!sent && (!answer || answer->status == 200)) return std::unexpected(sent.error());
   return *std::move(answer);
 }
 

@@ -70,7 +70,7 @@ class SecretFolder {
 
 Result<SecretFile> SecretFile::Make(std::string_view text, std::string_view ending) {
   static const auto folder = SecretFolder::Make();
-  if (!folder) return tl::unexpected(folder.error());
+  if (!folder) return std::unexpected(folder.error());
   std::string path = fmt::format("{}/{}{}", (*folder)->path(), RandomHex(8), ending);
   FileDescriptor opened(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));

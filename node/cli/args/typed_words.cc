@@ -119,8 +119,7 @@ const Verb* VerbIn(const Words& words) { return VerbAt(words, PlacesIn(words)); 
 
 Words SplitOffCommand(Words& words) {
   const Verb* const verb = VerbIn(words);
-  if (verb == nullptr ||
-      std::ranges::count(verb->parameters, Type::kCommand, &Parameter::type) == 0)
+  if (verb == nullptr || !std::ranges::contains(verb->parameters, Type::kCommand, &Parameter::type))
     return {};
   const auto required = std::ranges::count_if(verb->parameters, [](const Parameter& one) {
     return one.IsRequired() && one.type != Type::kCommand;

@@ -53,7 +53,7 @@ std::vector<std::string> Parameter::Names() const {
 }
 
 bool Parameter::HasName(std::string_view flag) const {
-  return IsFlag() && std::ranges::count(Names(), flag) > 0;
+  return IsFlag() && std::ranges::contains(Names(), flag);
 }
 
 std::string_view Parameter::ValueName() const {

@@ -38,7 +38,7 @@ Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occ
 
 std::string PartName() { return ".sf-" + RandomHex(6); }
 
-tl::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection) {
+std::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection) {
   return Fail(Code::kConflict, "skipped {:.200}: {}", path.string(), objection);
 }
 

@@ -36,7 +36,7 @@ Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occ
 /// Returns a new, hidden name for something that is not whole yet.
 std::string PartName();
 
-tl::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection);
+std::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection);
 
 /// Collects the failures of a copy, which goes on with the other files.
 class Omissions {

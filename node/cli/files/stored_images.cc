@@ -40,9 +40,7 @@ Result<void> CheckUploadIsDisk(ApiClient& client, const std::string& file, Artif
 Result<void> UploadOnce(ApiClient& client, json& base) {
   constexpr std::size_t kDigits = 24;
   const std::string file = base.is_string() ? base.get<std::string>() : "";
-  if (file.find('/') == std::string::npos || file.find("://") != std::string::npos ||
-      file.starts_with("label:"))
-    return {};
+  if (!file.contains('/') || file.contains("://") || file.starts_with("label:")) return {};
   if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) {
     return Fail(Code::kInvalid,
                 "invalid image '{}': a name with a slash must be an existing local file or a URL",
@@ -54,7 +52,7 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
   base = fmt::format("sf://upload/{}/{}", client.name_space(), name);
   const auto found = client.Call(endpoints::kGetArtifact, {base.get<std::string>()});
   if (found) return CheckUploadIsDisk(client, file, *found);
-  if (found.error().code != Code::kNotFound) return tl::unexpected(found.error());
+  if (found.error().code != Code::kNotFound) return std::unexpected(found.error());
   const ArtifactView upload =
       TRY(UploadFile(client, file, name, {.name_space = client.name_space()}));
   TRY(CheckUploadIsDisk(client, file, upload));
@@ -70,7 +68,7 @@ Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::stri
 
 Result<void> CheckNewImageName(ApiClient& client, const std::string& name) {
   const auto short_names = TRY(client.Call(endpoints::kListImageNames));
-  return CheckImageName(name, std::ranges::count(short_names, Lowered(name), &ImageView::name) > 0);
+  return CheckImageName(name, std::ranges::contains(short_names, Lowered(name), &ImageView::name));
 }
 
 Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url) {
@@ -100,7 +98,7 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
     if (error.code == Code::kNotReady || is_retried) {
       answered = waited;
     } else if (error.code != Code::kUnavailable || waited - answered > client::kMaxRestart) {
-      return tl::unexpected(error);
+      return std::unexpected(error);
     }
     progress.Show(name, "being inspected");
     return false;

@@ -104,7 +104,7 @@ Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std
   const auto unpacked = ssh.Run(script, {.input = pipe.from.get(), .output = STDERR_FILENO});
   pipe.from = FileDescriptor();
   auto sent = packed.get();
-  if (!unpacked) return tl::unexpected(unpacked.error());
+  if (!unpacked) return std::unexpected(unpacked.error());
   TRY(CheckHasTar(*unpacked));
   if (sent && *unpacked == 0) return sent;
   return Fail(Code::kConflict, "{}", sent ? kNotCopied : sent.error().message);
@@ -128,7 +128,7 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
       ssh.Run(script, {.input = NoInput(), .output = pipe.to.get(), .verifies_output = true});
   pipe.to = FileDescriptor();
   auto done = unpacked.get();
-  if (!packed) return tl::unexpected(packed.error());
+  if (!packed) return std::unexpected(packed.error());
   TRY(CheckHasTar(*packed));
   if (*packed == kPadded) replaced.PutBack();
   const bool is_incomplete = *packed != 0 && (done || done.error().code == Code::kNotFound);

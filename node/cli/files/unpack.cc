@@ -28,7 +28,7 @@ constexpr std::size_t kBlock = 256 << 10;
 /// elsewhere.
 std::optional<fs::path> Below(const fs::path& top, const char* name) {
   const fs::path path(name == nullptr ? "/" : name);
-  if (path.is_absolute() || std::ranges::count(path, "..") > 0) return std::nullopt;
+  if (path.is_absolute() || std::ranges::contains(path, "..")) return std::nullopt;
   const fs::path relative = path.lexically_normal().lexically_relative(top);
   if (relative.empty() || *relative.begin() == "..") return std::nullopt;
   fs::path below;

@@ -110,7 +110,7 @@ Result<ArtifactView> UploadFile(ApiClient& client, const std::string& path, cons
       made = client.Call(endpoints::kFinishUpload, {name}, {target, upload}, {.text = text});
       if (made) return {};
       if (made.error().code != Code::kUnavailable || attempt == kAttempts)
-        return tl::unexpected(made.error());
+        return std::unexpected(made.error());
       std::this_thread::sleep_for(kPause * (2 << attempt));
     }
   }));

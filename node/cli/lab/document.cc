@@ -41,15 +41,15 @@ Position Advance(Position position, std::string_view text) {
   return position;
 }
 
-tl::unexpected<Error> MistakeAt(const std::string& path, Position position,
-                                const std::string& what) {
+std::unexpected<Error> MistakeAt(const std::string& path, Position position,
+                                 const std::string& what) {
   return Fail(Code::kInvalid, "{}:{}:{}: {}", path, position.line, position.column, what);
 }
 
-tl::unexpected<Error> Document::Mistake(const Pointer& at, const std::string& what,
-                                        Code code) const {
+std::unexpected<Error> Document::Mistake(const Pointer& at, const std::string& what,
+                                         Code code) const {
   auto mistake = MistakeAt(path, NearestPlace(places, at).position, what);
-  mistake.value().code = code;
+  mistake.error().code = code;
   return mistake;
 }
 
@@ -81,7 +81,7 @@ Result<void> DocumentBuilder::AddScalar(Position position, Scalar scalar,
 Result<void> DocumentBuilder::AddAlias(Position position, const std::string& anchor) {
   const auto found = anchors_.find(anchor);
   if (found == anchors_.end()) {
-    const bool is_open = std::ranges::count(open_, anchor, &Open::anchor) > 0;
+    const bool is_open = std::ranges::contains(open_, anchor, &Open::anchor);
     return MistakeAt(path_, position,
                      is_open
                          ? fmt::format("recursive alias *{}: it refers to itself", anchor)

@@ -48,15 +48,15 @@ struct Document {
   Place places = {};
 
   /// Returns an error with the place of `at`, or else with that of the nearest enclosing value.
-  tl::unexpected<Error> Mistake(const Pointer& at, const std::string& what,
-                                Code code = Code::kInvalid) const;
+  std::unexpected<Error> Mistake(const Pointer& at, const std::string& what,
+                                 Code code = Code::kInvalid) const;
   /// Renames the field `from` of the mapping at `at` to `to`. The field keeps its place.
   void RenameField(const Pointer& at, const std::string& from, const std::string& to);
 };
 
 /// Returns kInvalid with the message "PATH:LINE:COLUMN: what".
-tl::unexpected<Error> MistakeAt(const std::string& path, Position position,
-                                const std::string& what);
+std::unexpected<Error> MistakeAt(const std::string& path, Position position,
+                                 const std::string& what);
 
 /// Returns the value of a word without quotes: null, a boolean, a number or a text.
 nlohmann::json ValueOfWord(const std::string& word);

@@ -26,7 +26,7 @@ Result<void> LabLock::AwaitTurn() {
     const auto taken = Ask(endpoints::kTakeApplyLock);
     if (taken) return true;
     held_.reset();
-    if (taken.error().reason != Reason::kLocked) return tl::unexpected(taken.error());
+    if (taken.error().reason != Reason::kLocked) return std::unexpected(taken.error());
     if (waited >= patience) {
       return Fail(Code::kNotReady,
                   "another sf apply is still running in namespace {}; try again, or wait for it "

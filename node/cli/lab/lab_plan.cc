@@ -123,8 +123,7 @@ std::vector<std::string> OtherUsersOf(const LabStep& network, const LabObjects& 
   std::vector<std::string> users;
   for (const InstanceView& instance : present.instances) {
     if (!own.contains(instance.group_uuid.value_or(instance.uuid)) &&
-        std::ranges::count(instance.interfaces, network.step.uuid, &InterfaceView::network_uuid) >
-            0)
+        std::ranges::contains(instance.interfaces, network.step.uuid, &InterfaceView::network_uuid))
       users.push_back(instance.name);
   }
   for (const GroupView& group : present.groups) {
@@ -193,7 +192,7 @@ Result<void> CheckTakerNamesSources(const Document& file, const LabObjects& pres
     const std::vector<PortCreate> wanted = WantedPortsOf(step);
     const auto taken = std::ranges::find(wanted, port.port, &PortCreate::port);
     if (taken == wanted.end() || !taken->from.is_null() ||
-        std::ranges::count(PresentPortsOf(step, present), port.port, &PublishedPort::port) > 0)
+        std::ranges::contains(PresentPortsOf(step, present), port.port, &PublishedPort::port))
       continue;
     return file.Mistake(
         step.at / "ports" / static_cast<std::size_t>(taken - wanted.begin()),
@@ -211,7 +210,7 @@ Result<void> CheckNoMoveLiftsSources(const Document& file, const LabObjects& pre
   for (const LabStep& giver : steps) {
     for (const PublishedPort& port : PresentPortsOf(giver, present)) {
       if (!port.from.is_all() &&
-          std::ranges::count(WantedPortsOf(giver), port.port, &PortCreate::port) == 0)
+          !std::ranges::contains(WantedPortsOf(giver), port.port, &PortCreate::port))
         TRY(CheckTakerNamesSources(file, present, steps, giver, port));
     }
   }
@@ -291,7 +290,7 @@ std::set<std::string> FieldsOf(const ChangeView& change) {
   return fields;
 }
 
-tl::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error) {
+std::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error) {
   auto mistake = file.Mistake(PlaceOf(step, error.field), error.message,
                               error.reason == Reason::kInvalid ? Code::kInvalid : error.code);
   return Because(error.reason, InField(error.field, std::move(mistake)));

@@ -69,6 +69,6 @@ std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step);
 std::set<std::string> FieldsOf(const ChangeView& change);
 
 /// Adds the place in the file to `error`, which the request of `step` has caused.
-tl::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error);
+std::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error);
 
 }  // namespace sf::cli

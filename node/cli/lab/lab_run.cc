@@ -66,7 +66,7 @@ class Runner {
             fmt::format("; stopped after {} of {} steps; no more disks will be deleted", done,
                         plan.steps.size());
       }
-      return tl::unexpected(taken.error());
+      return std::unexpected(taken.error());
     }
     lock_.Release();
     if (!plan.steps.empty()) present = TRY(ReadNamespace(client_));
@@ -146,7 +146,7 @@ class Runner {
                        const std::string& uuid) {
     const auto answer = client_.CallForText(endpoint, {uuid}, nullptr);
     // The object may have expired since the plan was made.
-    if (!answer && answer.error().code != Code::kNotFound) return tl::unexpected(answer.error());
+    if (!answer && answer.error().code != Code::kNotFound) return std::unexpected(answer.error());
     Uuids deleted = {uuid};
     if (!answer || kind != ObjectKind::kGroup) return deleted;
     for (const std::string& member : TRY(ParseAnswer<std::vector<std::string>>(*answer)))

@@ -50,12 +50,12 @@ Result<std::vector<LabStep>> TryTogether(ApiClient& client, const Document& file
     constexpr std::string_view kSteps = "steps[", kRequest = "].request";
     Error error = answer.error();
     const std::size_t end = error.field.find(']');
-    if (!error.field.starts_with(kSteps)) return tl::unexpected(error);
+    if (!error.field.starts_with(kSteps)) return std::unexpected(error);
     const auto number =
         ToNumber<std::size_t>(error.field.substr(kSteps.size(), end - kSteps.size()));
     error.field.erase(0, end + kRequest.size());
     return number && *number < steps.size() ? InFile(file, steps[*number], error)
-                                            : tl::unexpected(error);
+                                            : std::unexpected(error);
   }
   std::vector<LabStep> tried;
   for (const StepOutcome& outcome : *answer) {
@@ -90,7 +90,8 @@ Result<std::vector<LabStep>> TryInParts(ApiClient& client, const Document& file,
       at_once = machines.size() / 2;
       continue;
     }
-    for (const LabStep& step : TRY(std::move(answered))) {
+    if (!answered) return answered;
+    for (const LabStep& step : *answered) {
       if (first || !prepares(step)) tried.push_back(step);
     }
     rest = rest.subspan(machines.size());
@@ -103,7 +104,8 @@ Result<Trial> TryInOrder(ApiClient& client, const Document& file, std::vector<La
                          Deletions deletions) {
   steps = InOrder(std::move(steps), deletions);
   auto whole = TryTogether(client, file, steps);
-  if (!IsTooLarge(whole)) return Trial{TRY(std::move(whole))};
+  if (whole) return Trial{*std::move(whole)};
+  if (!IsTooLarge(whole)) return std::unexpected(whole.error());
 
   // Most entries of a large file are unchanged. The parts find them, and the rest may fit together.
   const std::vector<LabStep> in_parts = TRY(TryInParts(client, file, steps, deletions));
@@ -113,7 +115,8 @@ Result<Trial> TryInOrder(ApiClient& client, const Document& file, std::vector<La
     (step.change.verdict == ChangeVerdict::kUnchanged ? unchanged : changes).push_back(step);
   if (!unchanged.empty()) whole = TryTogether(client, file, changes);
   if (IsTooLarge(whole)) return Trial{in_parts, /*is_whole=*/false};
-  std::ranges::move(TRY(std::move(whole)), std::back_inserter(unchanged));
+  if (!whole) return std::unexpected(whole.error());
+  std::ranges::move(*whole, std::back_inserter(unchanged));
   return Trial{std::move(unchanged)};
 }
 

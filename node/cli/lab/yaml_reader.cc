@@ -94,7 +94,7 @@ class Lines {
 };
 
 bool IsIndentedByTab(std::string_view line) {
-  return line.substr(0, line.find_first_not_of(" \t")).find('\t') != std::string_view::npos;
+  return line.substr(0, line.find_first_not_of(" \t")).contains('\t');
 }
 
 /// YAML demands that the further lines of a quoted text are indented more than its key, but libyaml
@@ -130,8 +130,8 @@ class QuoteCheck {
   std::vector<std::size_t> least_indents_ = {0};
 };
 
-tl::unexpected<Error> SyntaxError(const std::string& path, const std::string& text,
-                                  const yaml_parser_t& parser) {
+std::unexpected<Error> SyntaxError(const std::string& path, const std::string& text,
+                                   const yaml_parser_t& parser) {
   const std::string problem = parser.problem == nullptr ? "out of memory" : parser.problem;
   if (parser.error == YAML_READER_ERROR)
     return MistakeAt(path, Advance({}, std::string_view(text).substr(0, parser.problem_offset)),

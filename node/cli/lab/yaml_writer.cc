@@ -32,9 +32,9 @@ bool NeedsQuotes(const std::string& text) {
 yaml_scalar_style_t StyleOf(const std::string& text) {
   // Only YAML 1.1 ends a line at these characters.
   for (const std::string_view line_end : {"\u0085", "\u2028", "\u2029"}) {
-    if (text.find(line_end) != std::string::npos) return YAML_DOUBLE_QUOTED_SCALAR_STYLE;
+    if (text.contains(line_end)) return YAML_DOUBLE_QUOTED_SCALAR_STYLE;
   }
-  if (text.find('\n') != std::string::npos) return YAML_LITERAL_SCALAR_STYLE;
+  if (text.contains('\n')) return YAML_LITERAL_SCALAR_STYLE;
   return NeedsQuotes(text) ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE;
 }
 
@@ -42,7 +42,7 @@ yaml_scalar_style_t StyleOf(const std::string& text) {
 bool IsFlat(const json& value) {
   constexpr std::size_t kLongestLine = 70;
   return std::ranges::none_of(value, &json::is_structured) && value.dump().size() <= kLongestLine &&
-         value.dump().find("\\n") == std::string::npos;
+         !value.dump().contains("\\n");
 }
 
 // The interface of libyaml uses strings of unsigned characters.

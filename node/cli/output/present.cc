@@ -17,12 +17,10 @@ using nlohmann::json;
 void UseNames(ApiClient& client, const View& view, const FieldPath& field, const auto& list,
               std::string& answer) {
   const auto has_it = [&field](const auto& table) {
-    return std::ranges::count(table.columns, field, &Column::field) > 0;
+    return std::ranges::contains(table.columns, field, &Column::field);
   };
   const std::string key = JsonText(field.text()) + ":";
-  if ((!has_it(view) && std::ranges::none_of(view.parts, has_it)) ||
-      answer.find(key) == std::string::npos)
-    return;
+  if ((!has_it(view) && std::ranges::none_of(view.parts, has_it)) || !answer.contains(key)) return;
   const auto objects = client.Call(list);
   if (!objects) return;
   for (const auto& object : *objects) {

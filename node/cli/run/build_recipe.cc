@@ -64,7 +64,7 @@ Result<std::string> PresentBlobOf(ApiClient& client, const std::string& base) {
     const auto image = AskImage(client, base);
     // The creation of the machine reports a name that is really unknown.
     if (!image && image.error().code == Code::kNotFound) return "";
-    if (!image) return tl::unexpected(image.error());
+    if (!image) return std::unexpected(image.error());
     if (image->kind != ImageKind::kShortName) return image->blob_uuid.value_or("");
   }
   return TRY(FetchImage(client, base)).blob_uuid.value_or("");

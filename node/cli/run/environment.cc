@@ -25,7 +25,7 @@ Result<void> Add(Variables& variables, std::string_view entry, const std::string
   const std::size_t equals = entry.find('=');
   const std::string name(equals == std::string_view::npos ? Trimmed(entry)
                                                           : entry.substr(0, equals));
-  if (!IsVariableName(name) || entry.find('\0') != std::string_view::npos) {
+  if (!IsVariableName(name) || entry.contains('\0')) {
     return Fail(
         Code::kInvalid,
         "{}: expected NAME=VALUE or NAME, where NAME consists of letters, digits and underscores",

@@ -24,7 +24,7 @@ std::string GreetingOf(const Dialogue& dialogue) {
   return dialogue.answer().substr(dialogue.answer().rfind('\n') + 1);
 }
 
-tl::unexpected<Error> SpoolIsLost(std::string_view cause) {
+std::unexpected<Error> SpoolIsLost(std::string_view cause) {
   return Fail(Code::kUnavailable,
               "connection lost, and the guest no longer has the command's input and output: {}",
               cause);
@@ -136,7 +136,7 @@ Result<std::string_view> GuestSpool::Ask(const std::string& request, std::string
     const auto connected = Reconnect();
     if (connected && TRY(AskOnce(request, bytes))) return dialogue_->answer();
     if (!connected && connected.error().code != Code::kNotReady)
-      return tl::unexpected(connected.error());
+      return std::unexpected(connected.error());
     if (std::chrono::steady_clock::now() > deadline) {
       return Fail(Code::kUnavailable, "connection lost; could not reconnect within {} minutes{}",
                   kLongestOutage.count(), connected ? "" : ": " + connected.error().message);

@@ -224,7 +224,7 @@ Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
   const Code failure = status ? Code::kUnavailable : status.error().code;
   const bool has_begun =
       failure == Code::kUnavailable || failure == Code::kInternal || !HeldInterruption::Check();
-  if (!has_begun) return tl::unexpected(status.error());
+  if (!has_begun) return std::unexpected(status.error());
 
   const HeldInterruption::Grace grace;
   ssh.SetPatience(status && signal == 0 ? kLongestOutage : kCopyOutPatience);
@@ -240,7 +240,7 @@ Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
       if (status == 0) status = kJobFailed;
     }
   }
-  if (!status) return tl::unexpected(status.error());
+  if (!status) return std::unexpected(status.error());
   return JobEnd{*status, signal != 0 && *status != 128 + signal, std::move(sent)};
 }
 

@@ -69,7 +69,7 @@ class SpooledRun {
     spool_->Close();
     // A process that still holds an output would keep the session open.
     if (output_.has_ended && errors_.has_ended && end_mark_.empty()) spool_->AwaitEnd();
-    if (!status) return tl::unexpected(status.error());
+    if (!status) return std::unexpected(status.error());
     return *status;
   }
 

@@ -107,7 +107,7 @@ Result<InstanceView> TakeDespiteOutage(ApiClient& client, const GroupView& group
     taken = client.Call(endpoints::kTakeMember, {group.uuid}, request);
     const bool would_leak = job.keep && !can_identify;
     if (taken || taken.error().reason == Reason::kNoMemberReady || would_leak) return {};
-    return tl::unexpected(taken.error());
+    return std::unexpected(taken.error());
   };
   TRY(OutlastOutage(client, take));
   return taken;
@@ -130,10 +130,10 @@ class MemberWaiter {
     if (shortage == Shortage::kPermanent && group.members.empty()) return fail(lack_.message);
     if (IsTemporary(shortage) || !group.problem) was_sound_ = waited();
     if (IsTemporary(shortage))
-      return waiter_.Pause(WithShortage(shortage, fail(lack_.message)).value());
+      return waiter_.Pause(WithShortage(shortage, fail(lack_.message)).error());
     if (!group.problem) return waiter_.Pause({.code = Code::kNotReady, .message = refusal});
     if (waited() - was_sound_ > job_.silence) return fail(*group.problem);
-    return waiter_.Pause(fail(*group.problem).value());
+    return waiter_.Pause(fail(*group.problem).error());
   }
 
   Elapsed waited() const { return waiter_.waited(); }
@@ -174,7 +174,7 @@ class MemberWaiter {
 
 Result<GroupView> FindGroupOf(ApiClient& client, const Job& job) {
   const std::string& ref = Text(job.given, "from");
-  const bool is_bare = !IsUuid(ref) && ref.find('/') == std::string::npos;
+  const bool is_bare = !IsUuid(ref) && !ref.contains('/');
   return client.Call(endpoints::kGetGroup, {ref}, is_bare ? Scope{client.name_space()} : Scope());
 }
 
@@ -198,7 +198,7 @@ Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::str
                                             .ssh_key = key ? std::nullopt : std::optional(keys),
                                             .lease = !job.keep});
       if (taken) return TakenMember{*taken, key};
-      if (taken.error().reason != Reason::kNoMemberReady) return tl::unexpected(taken.error());
+      if (taken.error().reason != Reason::kNoMemberReady) return std::unexpected(taken.error());
       refusal = taken.error().message;
     }
     if (!key && !LacksAgent(client, group)) agent_was_possible = waiter.waited();

@@ -53,7 +53,7 @@ Result<void> CheckResources(ApiClient& client, nlohmann::json request) {
   if (tried) return {};
   const Error& error = tried.error();
   if (error.code != Code::kUnavailable && error.shortage == Shortage::kUnset) return {};
-  return tl::unexpected(error);
+  return std::unexpected(error);
 }
 
 }  // namespace sf::cli

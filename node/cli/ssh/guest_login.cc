@@ -105,7 +105,7 @@ class ServerWatch {
     }
     const Error& error = server.error();
     if (error.code != Code::kNotReady && error.code != Code::kUnavailable)
-      return tl::unexpected(error);
+      return std::unexpected(error);
     if (error.message.ends_with(kNoWayToLan))
       return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
     const bool was_penalised = is_penalised();
@@ -141,13 +141,13 @@ std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   if (guest.login.boot != BootState::kComplete) return "";
   const std::string name = ReferenceTo(guest.instance.name_space, guest.instance.name);
   if (guest.login.host_keys.empty() &&
-      ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
+      ConsoleEnd(client, guest, kSearchedBytes).contains("OSError: [Errno 28]"))
     return fmt::format("{} failed to boot: its disk is full", name);
   return ExplainSetup(guest.instance);
 }
 
-tl::unexpected<Error> DidNotComeUp(const Guest& guest, const std::string& cause,
-                                   std::chrono::seconds silence) {
+std::unexpected<Error> DidNotComeUp(const Guest& guest, const std::string& cause,
+                                    std::chrono::seconds silence) {
   std::string why = ExplainBoot(guest.instance);
   if (why.empty()) why = fmt::format("no console output for {} s", silence.count());
   return Fail(Code::kNotReady, "{} did not come up{}: {}", guest.instance.name,
@@ -247,7 +247,7 @@ Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance, Awaite
   const auto arrived = AwaitGuest(client, guest, awaited, client.patience());
   if (!arrived && arrived.error().code == Code::kTimeout)
     return Fail(Code::kNotReady, "{}", arrived.error().message);
-  if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
+  if (!arrived && arrived.error().code != Code::kNotReady) return std::unexpected(arrived.error());
   if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
   if (const std::string failure = ExplainSetup(guest.instance); arrived && !failure.empty())
     Hint(failure);

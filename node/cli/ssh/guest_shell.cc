@@ -40,7 +40,7 @@ Result<int> GuestShell::Finish(const std::string& script, const ByteSource& inpu
   });
   to_ = FileDescriptor();
   from_ = FileDescriptor();
-  if (!sent && (!is_refused || status_.get() == 0)) return tl::unexpected(sent.error());
+  if (!sent && (!is_refused || status_.get() == 0)) return std::unexpected(sent.error());
   return status_.get();
 }
 
@@ -56,7 +56,7 @@ Result<std::string> GuestShell::Exchange(const std::string& script) {
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) {
       const Result<int>& status = status_.get();
-      if (!status) return tl::unexpected(status.error());
+      if (!status) return std::unexpected(status.error());
       return Fail(Code::kConflict, "the copy failed");
     }
     answer.append(piece.data(), static_cast<std::size_t>(count));

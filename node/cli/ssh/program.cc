@@ -141,7 +141,7 @@ bool Program::HasEnded() const {
 }
 
 std::filesystem::path FindProgram(const std::string& name) {
-  if (name.find('/') != std::string::npos) return name;
+  if (name.contains('/')) return name;
   const char* const path = std::getenv("PATH");
   for (const std::string& folder : SplitAt(path == nullptr ? "" : path, ':')) {
     std::filesystem::path file = std::filesystem::path(folder) / name;

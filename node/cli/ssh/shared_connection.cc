@@ -40,8 +40,8 @@ Result<std::unique_ptr<Program>> SharedConnection::StartMaster(const Check& chec
     const std::string log = ReadWhole(log_file.path()).value_or("");
     if (!has_ended && Exists(socket_)) return master;
     // ssh makes the socket after the login, and before the session.
-    if (has_ended || log.find("Entering interactive session") != std::string::npos) {
-      is_supported_ = log.find("Authenticated to") == std::string::npos;
+    if (has_ended || log.contains("Entering interactive session")) {
+      is_supported_ = !log.contains("Authenticated to");
       return nullptr;
     }
     TRY(check());

@@ -85,9 +85,7 @@ Result<bool> RefusesAllKeys(SshCall call) {
   const auto ssh = TRY(Program::Start(call.Words(), NoInput(), STDERR_FILENO));
   if (TRY(ssh->Wait()) != kSshFailed) return false;
   const std::string log = ReadWhole(log_file.path()).value_or("");
-  const auto mentions = [&log](std::string_view text) {
-    return log.find(text) != std::string::npos;
-  };
+  const auto mentions = [&log](std::string_view text) { return log.contains(text); };
   return (mentions("Permission denied (") || mentions("Too many authentication failures")) &&
          !mentions("Server accepts key");
 }

@@ -67,18 +67,17 @@ bool SshKey::IsIn(std::string_view authorized_keys) const {
   std::string type;
   std::string bytes;
   std::istringstream(text) >> type >> bytes;
-  return !bytes.empty() && authorized_keys.find(bytes) != std::string_view::npos;
+  return !bytes.empty() && authorized_keys.contains(bytes);
 }
 
 bool SshKey::IsUnprotected() const {
   const std::string secret = ReadWhole(identity).value_or("");
-  if (text.starts_with("sk-") || secret.find(kPrivateKey) == std::string::npos) return false;
-  if (secret.find("BEGIN OPENSSH") == std::string::npos)
-    return secret.find("ENCRYPTED") == std::string::npos;
+  if (text.starts_with("sk-") || !secret.contains(kPrivateKey)) return false;
+  if (!secret.contains("BEGIN OPENSSH")) return !secret.contains("ENCRYPTED");
   // The name of the cipher follows the magic. The last digit also has bits of the next byte.
   std::string beginning = EncodeBase64(std::string(kMagic) + WireText("none"));
   beginning.resize(beginning.find('=') - 1);
-  return secret.find(beginning) != std::string::npos;
+  return secret.contains(beginning);
 }
 
 Result<SshKey> ReadSshKey(const std::string& file) {
@@ -86,7 +85,7 @@ Result<SshKey> ReadSshKey(const std::string& file) {
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
   const std::string text(Trimmed(TRY(ToUtf8(*bytes, file))));
   if (text.empty()) return Fail(Code::kInvalid, "SSH key file {} is empty", file);
-  if (text.find(kPrivateKey) != std::string::npos) {
+  if (text.contains(kPrivateKey)) {
     if (!file.ends_with(".pub") && Exists(file + ".pub")) return ReadSshKey(file + ".pub");
     return Fail(Code::kInvalid, "{} is a private key; specify the public key (.pub) instead", file);
   }

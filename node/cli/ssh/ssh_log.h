@@ -25,7 +25,7 @@ class SshLog {
   std::string LastError() const;
 
  private:
-  bool Mentions(std::string_view text) const { return text_.find(text) != std::string::npos; }
+  bool Mentions(std::string_view text) const { return text_.contains(text); }
 
   std::string text_;
 };

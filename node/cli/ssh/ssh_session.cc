@@ -38,8 +38,7 @@ std::string ForAnyShell(std::string_view script) {
   std::string escaped;
   for (const char c : script) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = byte >= ' ' && byte <= '~' &&
-                          std::string_view("'\"\\!$`%").find(c) == std::string_view::npos;
+    const bool is_plain = byte >= ' ' && byte <= '~' && !std::string_view("'\"\\!$`%").contains(c);
     escaped += is_plain ? std::string(1, c) : fmt::format("\\{:03o}", byte);
   }
   return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
@@ -180,7 +179,7 @@ Result<std::unique_ptr<Dialogue>> SshSession::TryToTalk(const std::string& scrip
   const SshLog log(log_file.path());
   CheckHasJoined(socket, status, log);
   auto failure = WhyNotBegun(status, log, dialogue->answer() + dialogue->errors());
-  if (failure.value().code == Code::kUnavailable) failure.value().code = Code::kNotReady;
+  if (failure.error().code == Code::kUnavailable) failure.error().code = Code::kNotReady;
   return failure;
 }
 
@@ -241,8 +240,8 @@ bool SshSession::PassSignal(const std::string& greeting) {
              {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 
-tl::unexpected<Error> SshSession::WhyNotBegun(int status, const SshLog& log,
-                                              std::string_view output) {
+std::unexpected<Error> SshSession::WhyNotBegun(int status, const SshLog& log,
+                                               std::string_view output) {
   if (status != kSshFailed) {
     const std::string_view said = Trimmed(output);
     return Fail(

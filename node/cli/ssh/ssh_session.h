@@ -112,7 +112,7 @@ class SshSession {
   Result<int> Try(const std::string& script, const Streams& streams);
   /// Sends the held signal to the script that has printed `greeting`. Returns whether it arrived.
   bool PassSignal(const std::string& greeting);
-  tl::unexpected<Error> WhyNotBegun(int status, const SshLog& log, std::string_view output);
+  std::unexpected<Error> WhyNotBegun(int status, const SshLog& log, std::string_view output);
 
   const ApiClient& client_;
   std::mutex asking_;

@@ -54,7 +54,7 @@ Verb PasswordVerb() {
 Result<Outcome> AddLoginKey(ApiClient& client, const Arguments& given, Style /*style*/) {
   const SshKey key = TRY(Has(given, "file") ? ReadSshKey(Text(given, "file")) : EnsureOwnKey());
   // The base64 of every public key begins with the length of its type's name.
-  if (key.text.find(" AAAA") == std::string::npos)
+  if (!key.text.contains(" AAAA"))
     return Fail(Code::kInvalid, "{} does not contain an OpenSSH public key",
                 Has(given, "file") ? Text(given, "file") : key.identity);
   TRY(AddKeyByAgent(client, Text(given, "instance"), key.text));

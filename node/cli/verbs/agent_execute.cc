@@ -115,7 +115,7 @@ Result<Outcome> ExecuteCommandLine(ApiClient& client, const Arguments& given, St
   // The operation has failed, but the command may have run.
   if (!done && is_accepted && done.error().code == Code::kConflict)
     return LostResult(done.error().message);
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   if (HasUnreadInput())
     Warn("standard input was not passed to the command; put --stdin before the command");
   auto text = style == Style::kJson ? Result<std::string>(Render(Nothing(), style, done->answer))

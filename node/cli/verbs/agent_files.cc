@@ -90,7 +90,7 @@ Result<AgentOperationView> PutAsBlob(ApiClient& client, const FileToPut& file) {
                            {artifact.blob_uuid.value_or(""), file.target, file.mode},
                            {.caller_waits = is_final});
   const auto deleted = client.Call(endpoints::kDeleteArtifact, {artifact.uuid});
-  if (asked && !deleted) return tl::unexpected(deleted.error());
+  if (asked && !deleted) return std::unexpected(deleted.error());
   return asked;
 }
 

@@ -109,7 +109,7 @@ Result<Prepared> PrepareInTurn(ApiClient& client, const Document& file, const La
     const auto kept = lock.Keep();
     if (kept) return prepared;
     if (kept.error().reason != Reason::kLocked || attempt == kAttempts)
-      return tl::unexpected(kept.error());
+      return std::unexpected(kept.error());
   }
 }
 

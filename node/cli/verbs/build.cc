@@ -48,7 +48,7 @@ Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
   bool has_reported = false;
   const auto check_console = [&]() -> Result<void> {
     const std::string console = ConsoleEnd(client, machine.guest(), kSearchedBytes);
-    has_reported = console.find(id + " is clean") != std::string::npos;
+    has_reported = console.contains(id + " is clean");
     return has_reported ? Fail(Code::kConflict, "the script has ended") : Result<void>();
   };
   const SshSession::Streams streams{
@@ -72,7 +72,7 @@ Result<InstanceView> ShutDown(ApiClient& client, const FreshMachine& machine) {
   });
   // A call whose answer was lost may have switched the guest off.
   if (!asked && (attempts == 1 || asked.error().code != Code::kConflict))
-    return tl::unexpected(asked.error());
+    return std::unexpected(asked.error());
   Progress progress;
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
     TRY(machine.lease().Check());
@@ -95,7 +95,7 @@ Result<AskedSnapshot> BeginSnapshot(ApiClient& client, const std::string& instan
     if (std::exchange(is_repeat, true)) {
       const std::vector<SnapshotView> present = TRY(list());
       for (const SnapshotView& one : present) {
-        if (std::ranges::count(earlier, one.blob_uuid, &SnapshotView::blob_uuid) == 0)
+        if (!std::ranges::contains(earlier, one.blob_uuid, &SnapshotView::blob_uuid))
           return AskedSnapshot{.artifact_uuid = one.uuid, .blob_uuid = one.blob_uuid};
       }
     }
@@ -170,7 +170,8 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   if (Has(given, "command") && !Has(given, "fresh") && job.out.empty()) {
     recipe.UseInput(input.Expected());
     const auto present = AskImage(client, name, &answer);
-    if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
+    if (!present && present.error().code != Code::kNotFound)
+      return std::unexpected(present.error());
     if (present && TRY(IsRepeat(client, *present, recipe))) {
       return Announce(
           answer, style,

@@ -143,7 +143,7 @@ Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
     auto done = copy(source.path);
     if (done) continue;
     Error& error = done.error();
-    if (error.code == Code::kUnauthorized) return tl::unexpected(error);
+    if (error.code == Code::kUnauthorized) return std::unexpected(error);
     if (error.code == Code::kNotFound && source.path.find_first_of("*?") != std::string::npos)
       error.message += "; wildcards are not expanded in the guest; copy the directory instead";
     fmt::print(stderr, "sf: {}: {}\n", Printable(source.path), Printable(error.message));
@@ -155,7 +155,7 @@ Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
 
 Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/) {
   std::vector<Location> sources = ToLocations(All(given, "paths"));
-  if (std::ranges::count(All(given, "paths"), "-") > 0)
+  if (std::ranges::contains(All(given, "paths"), "-"))
     return Fail(
         Code::kInvalid,
         "sf cp does not support '-'; use sf ssh web1 cat FILE, or ./- for a file of that name");

@@ -29,7 +29,7 @@ Result<void> KeepOnlyObjectsOf(const std::string& file, LabObjects& present) {
 
 void WarnOfLeavingNetworks(const LabObjects& present) {
   for (const auto& [uuid, name] : present.network_names) {
-    if (std::ranges::count(present.networks, name, &NetworkView::name) == 0)
+    if (!std::ranges::contains(present.networks, name, &NetworkView::name))
       Warn(fmt::format("network {} is being deleted; skipping it", name));
   }
 }

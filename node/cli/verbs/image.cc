@@ -150,7 +150,7 @@ Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::s
     named = NameImage(
         client, name,
         {.blob_uuid = artifact.blob_uuid, .metadata = {{kOriginKey, WithoutQueries(url)}}});
-  if (std::ranges::count(before, artifact.uuid, &ArtifactView::uuid) == 0)
+  if (!std::ranges::contains(before, artifact.uuid, &ArtifactView::uuid))
     DeleteInterimArtifact(client, artifact.uuid);
   return named;
 }
@@ -170,7 +170,7 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
   constexpr std::string_view kBlobPrefix = "sf://blob/";
   const std::string& name = Text(given, "name");
   const std::string& source = Text(given, "source");
-  const bool is_url = source.find("://") != std::string::npos;
+  const bool is_url = source.contains("://");
   if (std::error_code ignored; !is_url && !std::filesystem::exists(source, ignored)) {
     return Fail(
         Code::kInvalid,
@@ -323,7 +323,7 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
 Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
   const std::string& name = Text(given, "image");
   if (const std::size_t slash = name.rfind('/');
-      slash != std::string::npos && !name.ends_with('/') && name.find(':') == std::string::npos) {
+      slash != std::string::npos && !name.ends_with('/') && !name.contains(':')) {
     const std::string snapshot = name.substr(slash + 1);
     const auto all = TRY(SnapshotsOf(client, name.substr(0, slash), snapshot));
     TRY(DownloadSnapshot(client, all[TRY(PositionOfSnapshot(all, snapshot))],

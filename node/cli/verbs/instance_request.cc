@@ -217,7 +217,7 @@ json InterfaceOfWord(const std::string& text) {
   const bool is_address =
       text[at] == ':' ? IpAddress::Parse(address).has_value()
                       : address == kNoAddress ||
-                            (address.find('.') != std::string::npos &&
+                            (address.contains('.') &&
                              address.find_first_not_of("0123456789./") == std::string::npos);
   if (!is_address) return {{"network_uuid", text}};
   return {{"network_uuid", text.substr(0, at)}, {"address", address}};
@@ -300,7 +300,7 @@ Result<json> InstanceRequest(const Arguments& typed) {
         "{} MB of memory is too little for most guests; use --force to create the instance anyway",
         memory);
   }
-  // Separate statements: if a TRY in a braced list returns, g++ 12 leaks the elements before it.
+  // Separate statements: if a TRY in a braced list returns, g++ leaks the elements before it.
   json body;
   body["cpus"] = TRY(WholeNumber("cpus", Text(given, "cpus")));
   body["memory"] = memory;

@@ -70,8 +70,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
 
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.
-  if (!client.nodes().empty() && (urls[0].find("//localhost") != std::string::npos ||
-                                  urls[0].find("//127.") != std::string::npos))
+  if (!client.nodes().empty() && (urls[0].contains("//localhost") || urls[0].contains("//127.")))
     urls = client.nodes();
   if (made.public_url) {
     std::erase(urls, *made.public_url);

@@ -82,8 +82,9 @@ Result<Outcome> DeleteKey(ApiClient& client, const Arguments& given, Style style
 }  // namespace
 
 std::vector<std::string> DescribeGrants(const KeyGrantsView& grants, const std::string& deleted) {
-  const std::string origin = deleted.find('@') == std::string::npos ? "key " + deleted : deleted;
+  const std::string origin = !deleted.contains('@') ? "key " + deleted : deleted;
   std::vector<std::string> lines;
+  lines.reserve(grants.keys.size());
   for (const KeyView& key : grants.keys) {
     lines.push_back(
         fmt::format("key {0} of {1} originates from {2} and is still valid; to delete it: sf "

@@ -74,12 +74,12 @@ Result<std::string> OfferSingleSignOn(Flags flags, const Environment& environmen
   // A person without a key would never get past the prompt to see this error.
   if (!response && response.error().code == Code::kUnavailable) {
     TRY(CheckIsNotPlain(settings.url));
-    return tl::unexpected(response.error());
+    return std::unexpected(response.error());
   }
   const SsoView sso = response.value_or(SsoView());
   if (!sso.issuer) return "Key: ";
   std::string page = settings.url + std::string(endpoints::kGetWebPage.path);
-  if (!sso.redirect_urls.empty() && std::ranges::count(sso.redirect_urls, page) == 0)
+  if (!sso.redirect_urls.empty() && !std::ranges::contains(sso.redirect_urls, page))
     page = sso.redirect_urls.front();
   std::cerr << fmt::format(
       "To log in with single sign-on, open this in any browser:\n  {}#/sso/cli\n", page);
@@ -112,7 +112,7 @@ std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std
       settings.url.starts_with("http://localhost") || settings.url.starts_with("http://127.");
   for (const std::string& url : nodes) {
     const bool safe = url.starts_with("https:") || (settings.url.starts_with("http:") && !tunnel);
-    if (safe && std::ranges::count(urls, url) == 0) urls.push_back(url);
+    if (safe && !std::ranges::contains(urls, url)) urls.push_back(url);
   }
   return urls;
 }
@@ -158,7 +158,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   ApiClient client(settings);
   if (const auto known = client.Call(endpoints::kGetNamespace, {settings.name_space}); !known) {
     if (known.error().code == Code::kUnavailable) TRY(CheckIsNotPlain(settings.url));
-    return tl::unexpected(known.error());
+    return std::unexpected(known.error());
   }
   // The system has verified a public name. The addresses of the nodes need the cluster's authority.
   if (client.settings().url.starts_with("https:") && settings.authorities.empty()) {

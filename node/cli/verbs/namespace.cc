@@ -237,7 +237,7 @@ Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
     if (Has(given, key)) request.name_space = Text(given, key);
   }
   auto cleaned = client.Call(endpoints::kCleanNamespace, {}, request);
-  if (!cleaned) return tl::unexpected(cleaned.error());
+  if (!cleaned) return std::unexpected(cleaned.error());
   if (client.patience().count() > 0 && !cleaned->instances.empty()) {
     if (request.children) {  // Their instances are in other namespaces.
       request.name_space = request.name_space.value_or(client.name_space());

@@ -144,12 +144,11 @@ std::vector<Parameter> NetworkParameters() {
 /// Returns `typed`, unless it is the name or the UUID of an instance.
 Result<std::string> AddressToPing(ApiClient& client, const std::string& network,
                                   const std::string& typed) {
-  if (typed.find_first_not_of("0123456789.") == std::string::npos ||
-      typed.find(':') != std::string::npos)
+  if (typed.find_first_not_of("0123456789.") == std::string::npos || typed.contains(':'))
     return typed;
   const auto instance = client.Call(endpoints::kGetInstance, {typed});
   if (!instance && instance.error().code == Code::kNotFound) return typed;
-  if (!instance) return tl::unexpected(instance.error());
+  if (!instance) return std::unexpected(instance.error());
   const std::string uuid = TRY(client.Call(endpoints::kGetNetwork, {network})).uuid;
   for (const InterfaceView& nic : instance->interfaces) {
     if (nic.network_uuid == uuid && nic.ipv4) return *nic.ipv4;

@@ -34,7 +34,7 @@ Result<void> FindHogs(ApiClient& client, const Arguments& given, std::string& an
          TRY(client.Call(endpoints::kGetProcessMetrics, {node.name}))) {
       if (!figure.starts_with(kPrefix)) continue;
       const std::string process = figure.substr(kPrefix.size());
-      if (value <= threshold || std::ranges::count(ignored, process) > 0) continue;
+      if (value <= threshold || std::ranges::contains(ignored, process)) continue;
       hogs += fmt::format("{}{} on node {} is using {:.2f} of a CPU", hogs.empty() ? "" : ", ",
                           process, node.name, value);
     }

@@ -87,7 +87,7 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
 std::string WhatIsDamaged(ApiClient& client, const std::string& node) {
   const auto is_about_node = [&](const std::string& cause) {
     const std::string nodes = fmt::format(" {},", cause.substr(0, cause.find(':')));
-    return nodes.find(fmt::format(" {},", node)) != std::string::npos;
+    return nodes.contains(fmt::format(" {},", node));
   };
   const StatusView status = client.Call(endpoints::kGetStatus, {}).value_or(StatusView());
   const auto damage =

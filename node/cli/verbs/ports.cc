@@ -27,7 +27,7 @@ Result<json> PortRequest(const std::string& typed) {
 Result<json> UnpublishRequestOf(const Arguments& given) {
   std::string port = Lowered(Text(given, "port"));
   const UnpublishRequest request{TakeSuffix(port)};
-  if (port.find('/') != std::string::npos)
+  if (port.contains('/'))
     return Fail(Code::kInvalid, "invalid port '{}': expected 443, 443/tcp or 443/udp", port);
   return ToApi(request);
 }

@@ -26,7 +26,7 @@ namespace {
 
 Result<std::string> KeysToRemove(const std::string& typed) {
   // The base64 of every public key begins with the length of its type's name.
-  if (typed.find(" AAAA") != std::string::npos) return typed;
+  if (typed.contains(" AAAA")) return typed;
   return TRY(ReadSshKey(typed)).text;
 }
 

@@ -197,7 +197,7 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
                       "requires --snapshot; for an image, use --disk SIZE@IMAGE");
   if (Has(given, "image"))
     return Fail(Code::kInvalid, "specify either an image or --snapshot, not both");
-  if (Text(given, "snapshot").find('/') == std::string::npos)
+  if (!Text(given, "snapshot").contains('/'))
     return Fail(Code::kInvalid,
                 "--snapshot expects INSTANCE/SNAPSHOT; sf instance snapshots lists them");
   const std::set<std::string> allowed = {"name",        "snapshot",     "cpus",       "memory",

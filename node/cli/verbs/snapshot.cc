@@ -44,7 +44,7 @@ Result<void> RequestInTurn(ApiClient& client, const Arguments& given, std::strin
     const Reason reason = requested.error().reason;
     const bool may_wait = (reason == Reason::kLocked && client.patience().count() > 0) ||
                           (reason == Reason::kNameInUse && has_time);
-    if (!may_wait || waited >= kMaxWaitForTurn) return tl::unexpected(requested.error());
+    if (!may_wait || waited >= kMaxWaitForTurn) return std::unexpected(requested.error());
     progress.Show(instance, "waiting for another snapshot");
     return false;
   });
@@ -69,7 +69,8 @@ Result<void> DeleteExpired(ApiClient& client, const NamedSnapshotView& taken,
   const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));
   for (const std::string& name : ExpiredInSeries(all, series, taken.name, keep)) {
     const auto deleted = client.Call(endpoints::kDeleteNamedSnapshot, {taken.instance_uuid, name});
-    if (!deleted && deleted.error().code != Code::kNotFound) return tl::unexpected(deleted.error());
+    if (!deleted && deleted.error().code != Code::kNotFound)
+      return std::unexpected(deleted.error());
     Hint("deleted the older snapshot " + name);
   }
   return {};

@@ -46,7 +46,7 @@ std::string HostBlock(const std::string& hosts, const Guest& guest, const std::s
   if (guest.login.user && IsLoginUser(*guest.login.user))
     block += fmt::format("  User {}\n", *guest.login.user);
   for (const std::string& file : IdentitiesFor(guest)) {
-    if (file.find("${") == std::string::npos) {
+    if (!file.contains("${")) {
       block += fmt::format("  IdentityFile {}\n", ProxyWord(file));
     } else {
       Warn(fmt::format("cannot use key {} in an SSH configuration; rename the file", file));
@@ -105,9 +105,9 @@ Result<Outcome> ProxySsh(ApiClient& client, const Arguments& given, Style /*styl
   // A server may answer although the boot has not ended in time.
   if (const auto arrived = AwaitGuest(client, guest, AwaitedByLogin(client), client.patience());
       !arrived) {
-    if (arrived.error().code == Code::kTimeout) return tl::unexpected(arrived.error());
+    if (arrived.error().code == Code::kTimeout) return std::unexpected(arrived.error());
     auto server = GreetSshServer(client, guest.instance.uuid);
-    if (!server) return tl::unexpected(arrived.error());
+    if (!server) return std::unexpected(arrived.error());
     guest.server = *std::move(server);
   }
   TRY(RelayStandardStreams(std::move(guest.server)));

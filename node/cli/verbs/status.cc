@@ -189,7 +189,7 @@ Result<Outcome> Follow(ApiClient& client, AllEventsQuery request, std::int64_t m
     events.clear();
     std::string answer;
     const auto page = client.Call(EventFeed("/events?wait=30"), {}, next, {.text = &answer});
-    if (!page && page.error().code != Code::kUnavailable) return tl::unexpected(page.error());
+    if (!page && page.error().code != Code::kUnavailable) return std::unexpected(page.error());
     // A node that stops, or has too many waiting requests, answers at once.
     if (!page || page->events.empty()) std::this_thread::sleep_for(250ms);
     if (!page) continue;

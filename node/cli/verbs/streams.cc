@@ -51,7 +51,7 @@ Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
     done = UseStandardStreams(std::move(stream), &escape);
   }
   if (is_terminal) std::fputs("\n", stderr);
-  if (!done) return tl::unexpected(std::move(done).error());
+  if (!done) return std::unexpected(std::move(done).error());
   return Outcome{};
 }
 
@@ -87,7 +87,7 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style sty
     const auto done = UseStandardStreams(std::move(stream), nullptr);
     if (done) return Outcome{};
     if (ports != "22") HintAtLoopback(done.error().message, instance, 0, ports);
-    return tl::unexpected(done.error());
+    return std::unexpected(done.error());
   }
   if (Has(given, "stdio")) {
     return Fail(Code::kInvalid, "unexpected argument '{}'", Text(given, "stdio"));

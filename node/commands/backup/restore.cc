@@ -51,7 +51,7 @@ bool IsPresentAuthority(const Config& config, const Result<std::string>& authori
   const auto trusted = ReadWhole(AuthorityPath(config.storage_path));
   if (!authority || !trusted) return false;
   const std::size_t at = authority->find("-----BEGIN CERTIFICATE");
-  return at != std::string::npos && trusted->find(authority->substr(at)) != std::string::npos;
+  return at != std::string::npos && trusted->contains(authority->substr(at));
 }
 
 Result<void> SetAuthorityAside(const Config& config) {

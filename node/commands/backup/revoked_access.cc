@@ -23,7 +23,7 @@ using nlohmann::json;
 /// of a database that was lost and came up empty, but those lack this node.
 std::string ClusterOfCache(const Config& config, const store::Picture& cache) {
   const auto secrets = RecallSecrets(config);
-  if (!secrets || std::ranges::count(cache.nodes, NodeId(config.node_name), &NodeRecord::name) == 0)
+  if (!secrets || !std::ranges::contains(cache.nodes, NodeId(config.node_name), &NodeRecord::name))
     return "";
   return secrets->cluster_id;
 }

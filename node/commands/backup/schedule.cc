@@ -67,7 +67,7 @@ Result<void> SaveBySchedule(const Config& config, store::Store& store,
     done.is_nearly_full = disk->free_bytes < disk->total_bytes / 10;
   auto recorded =
       store.cluster.Replace(store::kBackupSchedule, setting, EncodeBackupSchedule(done));
-  if (!outcome) return tl::unexpected(outcome.error());
+  if (!outcome) return std::unexpected(outcome.error());
   // The operator may have changed the schedule meanwhile.
   if (!recorded && recorded.error().code != Code::kConflict) return recorded;
   return outcome->earlier_backups;
@@ -81,7 +81,7 @@ Result<void> TryScheduledBackup(const Config& config) {
   if (!setting && setting.error().code == Code::kNotFound)
     return Fail(Code::kNotFound,
                 "the database has no backup schedule: run sudo sf-node backup --to DIR --daily");
-  if (!setting) return tl::unexpected(setting.error());
+  if (!setting) return std::unexpected(setting.error());
   const auto schedule = store::DecodeBackupSchedule(*setting);
   if (!schedule || schedule->node != config.node_name) {
     fmt::print("The daily backup {}.\n",
@@ -161,7 +161,7 @@ void WarnOfOrphanedSchedule(const Config& config) {
       store::DecodeBackupSchedule(store->cluster.Get(store::kBackupSchedule).value_or(""));
   if (!schedule) return;
   const auto nodes = store->nodes.List();
-  if (!nodes || std::ranges::count(*nodes, NodeId(schedule->node), &NodeRecord::name) > 0) return;
+  if (!nodes || std::ranges::contains(*nodes, NodeId(schedule->node), &NodeRecord::name)) return;
   fmt::print(
       "The daily backup has stopped, because node {} is no longer in the cluster. On a node of the "
       "cluster, run: {}\n",

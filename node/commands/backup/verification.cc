@@ -85,7 +85,8 @@ Result<DamagedFiles> VerifySavedFiles(const BackupFolder& folder, VerifyScope sc
   if (after == before) return after.damaged;
   // A full disk is pruned next, and that must know the damage.
   const auto written = WriteVerification(folder, after);
-  if (!written && written.error().code != Code::kNoCapacity) return tl::unexpected(written.error());
+  if (!written && written.error().code != Code::kNoCapacity)
+    return std::unexpected(written.error());
   return after.damaged;
 }
 

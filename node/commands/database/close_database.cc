@@ -57,9 +57,8 @@ Result<void> CloseDatabase(const Config& config) {
 }
 
 Result<void> ChangeDatabaseClients(const Config& config, const std::string& typed, bool admits) {
-  const Netblock netblock = typed.find('/') == std::string::npos
-                                ? Netblock::Of(TRY(IpAddress::Parse(typed)))
-                                : TRY(Netblock::Parse(typed));
+  const Netblock netblock = !typed.contains('/') ? Netblock::Of(TRY(IpAddress::Parse(typed)))
+                                                 : TRY(Netblock::Parse(typed));
   const auto store = OpenStore(config);
   const std::string list = TRY(store->cluster.GetOrEmpty(store::kDatabaseClients));
   if (list.empty())

@@ -283,7 +283,7 @@ void OfferDatabaseCopy(const Config& config) {
   const auto list = store->cluster.DatabaseHosts();
   const auto hosts = ParseSqlHosts(list.value_or(""));
   if (!hosts) return;  // It is a database of the operator.
-  const bool is_listed = std::ranges::count(*hosts, config.node_ip, &SqlUrl::Host::name) > 0;
+  const bool is_listed = std::ranges::contains(*hosts, config.node_ip, &SqlUrl::Host::name);
   const std::size_t copies = hosts->size() + (is_listed ? 0 : 1);
   if (copies > kDatabaseCopies) return;
   if (const auto copied = CopyDatabase(config, *store); !copied) {

@@ -58,7 +58,7 @@ std::vector<std::string> LocalCopy::Others() const {
   return others;
 }
 
-bool LocalCopy::IsListed() const { return std::ranges::count(Hosts(), ip) > 0; }
+bool LocalCopy::IsListed() const { return std::ranges::contains(Hosts(), ip); }
 
 bool LocalCopy::IsReplaced() const {
   // The other replicas close their port to the machine of a deleted node.

@@ -126,7 +126,7 @@ Result<void> Install(const Config& config) {
 /// Returns whether the settings have changed.
 Result<bool> AllowCopies(const Config& config) {
   const std::string settings = TRY(ReadWhole(kDatabaseSettings));
-  if (settings.find("\nwsrep_on") != std::string::npos || !fs::exists(kGalera)) return false;
+  if (settings.contains("\nwsrep_on") || !fs::exists(kGalera)) return false;
   TRY(WriteWhole(kDatabaseSettings,
                  settings + ReplicationText(config.node_ip, LocalCopy::kWeightOfFirst),
                  Readable::kByAll, Durability::kLasting));
@@ -179,8 +179,7 @@ bool HasOwnDatabase(const Config& config) {
   const auto settings = ReadWhole(kDatabaseSettings);
   return settings && std::ranges::any_of(config.sql.hosts, [&](const SqlUrl::Host& host) {
            return host.port == store::kOwnDatabasePort &&
-                  settings->find(fmt::format("\nbind-address={}\n", host.name)) !=
-                      std::string::npos;
+                  settings->contains(fmt::format("\nbind-address={}\n", host.name));
          });
 }
 

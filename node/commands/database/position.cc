@@ -36,7 +36,7 @@ int PrecedenceOf(bool is_in_doubt, bool is_first_host) {
 
 bool IsBehind(const DatabasePosition& one, const DatabasePosition& other) {
   if (one.history == other.history) return one.change < other.change;
-  return one.history == kNoHistory || other.ended.find(one.history) != std::string::npos;
+  return one.history == kNoHistory || other.ended.contains(one.history);
 }
 
 bool DatabaseRuns(const std::string& ip) {

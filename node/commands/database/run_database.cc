@@ -248,7 +248,7 @@ Result<void> BecomeServer(const LocalCopy& copy, const std::vector<std::string>&
   if (copy.has_galera) TRY(AddGaleraOptions(copy, command));
   std::ranges::copy(options, std::back_inserter(command));
   ReportProblem("");
-  WatchServer(copy, copy.has_galera && std::ranges::count(options, kBegin) == 0, ended);
+  WatchServer(copy, copy.has_galera && !std::ranges::contains(options, kBegin), ended);
   std::vector<char*> arguments(command.size() + 1);
   std::ranges::transform(command, arguments.begin(), [](std::string& word) { return word.data(); });
   ::execv(kServer, arguments.data());

@@ -219,7 +219,7 @@ void ReplicaWatcher::KeepWeight() {
   const int wanted = copy_.Weight();
   if (wanted == weight_) return;
   const auto options = AskLocalCopy("SELECT @@wsrep_provider_options").value_or("");
-  if (options.find(fmt::format("pc.weight = {};", wanted)) != std::string::npos ||
+  if (options.contains(fmt::format("pc.weight = {};", wanted)) ||
       AskLocalCopy(fmt::format("SET GLOBAL wsrep_provider_options = 'pc.weight={}'", wanted))) {
     weight_ = wanted;
   }

@@ -54,13 +54,14 @@ Result<std::vector<std::string>> DeleteAllInstances(Context& context, const Name
   // Groups go first, because they would replace their members.
   for (const Group& group : TRY(context.store.groups.List({.name_space = name}))) {
     const auto members = context.store.groups.Delete(group.uuid);
-    if (!members && members.error().code != Code::kNotFound) return tl::unexpected(members.error());
+    if (!members && members.error().code != Code::kNotFound)
+      return std::unexpected(members.error());
   }
   std::vector<std::string> deleted;
   std::set<NodeId> concerned;
   for (const Instance& instance : TRY(context.store.instances.List({.name_space = name}))) {
     const auto done = context.store.instances.RequestDelete(instance.uuid);
-    if (!done && done.error().code != Code::kNotFound) return tl::unexpected(done.error());
+    if (!done && done.error().code != Code::kNotFound) return std::unexpected(done.error());
     deleted.push_back(instance.uuid.value);
     concerned.insert(instance.node);
   }
@@ -76,7 +77,7 @@ Result<DeletedNetworks> DeleteAllNetworks(Context& context, const Caller& caller
     const auto done = context.store.networks.Delete(network.uuid, wait);
     const bool in_use = !done && done.error().code == Code::kConflict;
     if (!done && !in_use && done.error().code != Code::kNotFound)
-      return tl::unexpected(done.error());
+      return std::unexpected(done.error());
     (in_use ? networks.in_use : networks.deleted).push_back(network.uuid.value);
   }
   WakeAll(context);
@@ -126,7 +127,7 @@ Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
     TRY(context.store.lab_deadlines.RemoveAll(one));
     if (!request.with_namespace) continue;
     const auto done = context.store.namespaces.Delete(one);
-    if (!done && done.error().code != Code::kConflict) return tl::unexpected(done.error());
+    if (!done && done.error().code != Code::kConflict) return std::unexpected(done.error());
     cleaned.namespace_deleted = done.has_value();
   }
   return cleaned;

@@ -125,7 +125,7 @@ Result<void> StoreKey(Context& context, const Caller& caller, const Namespace& s
                       const NamespaceKey& key, bool may_replace) {
   return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     const Namespace locked = TRY(within.store.namespaces.Lock(space.name));
-    const bool exists = std::ranges::count(locked.key_names, key.name) > 0;
+    const bool exists = std::ranges::contains(locked.key_names, key.name);
     if (exists && !may_replace && IsPerson(key.name)) {
       return Because(
           Reason::kNameInUse,
@@ -150,7 +150,7 @@ Result<void> StoreKey(Context& context, const Caller& caller, const Namespace& s
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
                                 const NamedKeyRequest& wanted) {
   TRY(CheckMayChangeKeys(request.caller, space));
-  if (std::ranges::count(space.key_names, wanted.key_name) == 0)
+  if (!std::ranges::contains(space.key_names, wanted.key_name))
     return Fail(Code::kNotFound, "key {:.63} of namespace {} not found", wanted.key_name,
                 space.name);
   return AddKey(context, request, space, {wanted, /*replace=*/true});

@@ -25,7 +25,7 @@ std::string UnusedKeyName(const Namespace& space) {
   std::string name;
   do {
     name = "invited-" + RandomHex(kBytes);
-  } while (std::ranges::count(space.key_names, name) > 0);
+  } while (std::ranges::contains(space.key_names, name));
   return name;
 }
 
@@ -59,7 +59,7 @@ Result<NamespaceId> ChooseParent(const Context& context, const Request& request,
   return parent;
 }
 
-tl::unexpected<Error> NameInUse(const NamespaceId& name) {
+std::unexpected<Error> NameInUse(const NamespaceId& name) {
   return Because(Reason::kNameInUse, Fail(Code::kConflict, "namespace {} already exists", name));
 }
 
@@ -73,7 +73,7 @@ Result<bool> MakeNamespace(Context& context, const Caller& caller, const Namespa
     return key ? namespaces.PutKey(wanted.name, *key, caller.AsGrantor()) : Result<void>();
   });
   if (made) return true;
-  if (made.error().code != Code::kConflict) return tl::unexpected(made.error());
+  if (made.error().code != Code::kConflict) return std::unexpected(made.error());
   if (!wanted.parent.empty() &&
       TRY(context.store.namespaces.Find(wanted.name)).parent != wanted.parent)
     return NameInUse(wanted.name);
@@ -140,7 +140,7 @@ Result<Namespace> NamespaceToInviteTo(Context& context, const Request& request,
   space = context.store.namespaces.Lock(space->name);
   if (!space || space->key_names.empty()) return space;
   auto refusal = NameInUse(space->name);
-  refusal.value().message +=
+  refusal.error().message +=
       "; choose another name, or name a further key for that namespace (sf: --keyname)";
   return refusal;
 }
@@ -194,7 +194,7 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
           key = TRY(AdmitPerson(within, request, space, *wanted.email, wanted));
           // After a typo, a stranger would be invited, and the sessions of a lost laptop would go
           // on.
-          if (wanted.replace && std::ranges::count(space.key_names, key.name) == 0) {
+          if (wanted.replace && !std::ranges::contains(space.key_names, key.name)) {
             return InField("email", Fail(Code::kNotFound,
                                          "{} not found in namespace {}; to invite her, leave out "
                                          "replace (sf: --replace)",
@@ -258,7 +258,7 @@ Result<void> SetStopAfter(Context& context, const NamespaceId& name, std::int64_
 
 Result<void> SetPublicPorts(Context& context, const NamespaceId& name, const std::string& ports) {
   const auto ranges = PortRanges::Parse(ports);
-  if (!ranges) return InField("ports", tl::unexpected(ranges.error()));
+  if (!ranges) return InField("ports", std::unexpected(ranges.error()));
   return context.store.namespaces.SetPublicPorts(name, ranges->Text());
 }
 

@@ -66,7 +66,7 @@ Result<NamespaceKey> AdmitPerson(Context& context, const Request& request, const
                                  const std::string& email, const KeyRights& wanted) {
   TRY(CheckMayChangeKeys(request.caller, space));
   const auto name = ReadEmail(email);
-  if (!name) return InField("email", tl::unexpected(name.error()));
+  if (!name) return InField("email", std::unexpected(name.error()));
   const SsoProvider provider = TRY(context.store.people.Provider());
   TRY(CheckIsSet(provider));
   const std::string link = KnownLink(provider, TRY(context.store.people.LockMemberships(*name)));

@@ -39,10 +39,10 @@ std::vector<Artifact> ImagesFetchedBefore(Context& context, const Instance& memb
 
 }  // namespace
 
-tl::unexpected<Error> InMember(const json& body, Error error) {
+std::unexpected<Error> InMember(const json& body, Error error) {
   error = InTermsOf(body.value("instance", json::object()), std::move(error));
   if (!error.field.empty()) error.field = "instance." + error.field;
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 Result<Instance> ParseMember(const Group& group, const json& request) {

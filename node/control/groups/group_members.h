@@ -45,6 +45,6 @@ store::RequestEffects CompareRequests(const Group& before, const Group& group,
                                       const std::vector<Instance>& members, ImageNames names);
 
 /// `error` is about the request for the members, which `body` has in its field `instance`.
-tl::unexpected<Error> InMember(const nlohmann::json& body, Error error);
+std::unexpected<Error> InMember(const nlohmann::json& body, Error error);
 
 }  // namespace sf::control

@@ -225,7 +225,7 @@ Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& 
     effects = CompareRequests(before, group, *change.described, members, change.names);
     const auto is_stale = [&, mark = MarkOf(group.wanted)](const Instance& member) {
       return IsThere(member) && member.member.made_from == mark &&
-             std::ranges::count(effects.unchanged, member.uuid) == 0;
+             !std::ranges::contains(effects.unchanged, member.uuid);
     };
     if (change.renews_stale_members && std::ranges::any_of(members, is_stale))
       group.wanted[kRevision] = group.version;
@@ -250,10 +250,10 @@ Result<void> PublishAll(Context& context, const Request& request, const Group& g
                         const std::vector<PublishedPort>& ports,
                         const std::vector<PublishedPort>& before = {}) {
   for (const PublishedPort& port : ports) {
-    if (std::ranges::count(before, port) > 0) continue;
+    if (std::ranges::contains(before, port)) continue;
     const PortSpec spec{port.port, port.to, port.is_public, port.from, port.protocol};
     const auto published = PublishGroupPort(context, group, spec, request.warnings);
-    if (!published) return InField("ports", tl::unexpected(published.error()));
+    if (!published) return InField("ports", std::unexpected(published.error()));
   }
   return {};
 }

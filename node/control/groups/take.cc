@@ -18,7 +18,7 @@ Result<void> CheckIsolatesJobs(Context& context, const Group& group) {
   for (const InterfaceSpec& nic : spec.interfaces) {
     const auto network = FindNetwork(context, group.name_space, nic.network_name);
     if (!network && network.error().code == Code::kNotFound) continue;
-    if (!network) return tl::unexpected(network.error());
+    if (!network) return std::unexpected(network.error());
     if (network->isolated || network->name != kDefaultNetwork) continue;
     return Fail(Code::kConflict,
                 "group {0} is in the network {1}, where a job would reach the spare members and "

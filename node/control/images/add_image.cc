@@ -36,7 +36,7 @@ Result<void> CheckIsDiskImage(Context& context, const NamespaceId& owner, const 
 Result<void> WarnOfHiddenUpload(Context& context, const Request& request, const NamespaceId& owner,
                                 const std::string& name) {
   const auto present = FindImageByName(context, owner, name);
-  if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
+  if (!present && present.error().code != Code::kNotFound) return std::unexpected(present.error());
   if (present && present->kind == ImageKind::kUpload && present->name_space == owner.value) {
     request.warnings.push_back(
         fmt::format("{} previously referred to {}, which is unchanged for the groups, instances "
@@ -67,7 +67,7 @@ Result<ImageView> AddImage(Context& context, const Request& request, const Names
   if (const auto is_disk =
           CheckIsDiskImage(context, owner, TRY(find(context)).blob, file.upload.has_value());
       !is_disk)
-    return InField(file.upload ? "upload_uuid" : "blob_uuid", tl::unexpected(is_disk.error()));
+    return InField(file.upload ? "upload_uuid" : "blob_uuid", std::unexpected(is_disk.error()));
   TRY(WarnOfHiddenUpload(context, request, owner, name));
   const store::Publication wanted{.name_space = owner,
                                   .type = "label",

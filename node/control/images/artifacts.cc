@@ -68,7 +68,7 @@ Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
       slash == std::string::npos ? caller.name_space : NamespaceId(path.substr(0, slash));
   const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
   label.url = fmt::format("sf://label/{}/{}", label.name_space, name);
-  if (name.empty() || name.find('/') != std::string::npos || !images::ParseImageRef(label.url))
+  if (name.empty() || name.contains('/') || !images::ParseImageRef(label.url))
     return Fail(Code::kInvalid, "invalid label: expected NAME or NAMESPACE/NAME, without spaces");
   return label;
 }

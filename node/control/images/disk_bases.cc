@@ -83,7 +83,7 @@ Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const Nam
   const auto shared = FindImageByName(
       context, caller.name_space, fmt::format("sf://label/{}/{}", kSystemNamespace, image.name));
   if (!shared)
-    return shared.error().code == Code::kNotFound ? blob : tl::unexpected(shared.error());
+    return shared.error().code == Code::kNotFound ? blob : std::unexpected(shared.error());
   return FindListed(context, caller, *shared);
 }
 
@@ -99,7 +99,7 @@ Result<FoundImage> FindNamedBase(Context& context, const Caller& caller, const N
   }
   // The API has always answered an unknown word with 400.
   if (!image && image.error().code == Code::kNotFound) image.error().code = Code::kInvalid;
-  if (!image) return tl::unexpected(image.error());
+  if (!image) return std::unexpected(image.error());
   if (image->kind != ImageKind::kShortName) return FindListed(context, caller, *image);
   const std::string url = ToString(context.short_names.at(image->name));
   return FoundImage{.full_name = url, .url = url};

@@ -109,7 +109,7 @@ Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& 
   std::vector<NamedImage> named;
   std::multimap<std::string, std::size_t> short_names_by_url;
   for (const auto& [name, image] : context.short_names) {
-    if (image.is_fallback && std::ranges::count(artifacts, name, BareNameOf) > 0) continue;
+    if (image.is_fallback && std::ranges::contains(artifacts, name, BareNameOf)) continue;
     short_names_by_url.emplace(ToString(image), named.size());
     ImageView& view = named.emplace_back().view;
     view.name = name;
@@ -232,7 +232,7 @@ std::optional<std::string> FormerMeaning(const Context& context, const Group& gr
   for (const json& disk : group.wanted.value("disk", json::array())) {
     std::string base = TextAt(disk, "base");
     const bool was_bare =
-        base.starts_with("sf://") && std::ranges::count(group.named_in_full, base) == 0;
+        base.starts_with("sf://") && !std::ranges::contains(group.named_in_full, base);
     if (base == word || (was_bare && LastPartOf(base) == word)) return base;
     if (!base.empty() && !IsReserved(context, word) && base == VendorUrlOf(context, word))
       return base;
@@ -247,7 +247,7 @@ Result<std::string> FullNameOf(Context& context, const NamespaceId& owner,
   const bool is_label = word.starts_with(kLabelPrefix);
   if (!is_label && (!IsBareName(word) || IsReserved(context, word))) return "";
   const auto image = FindImageByName(context, owner, word);
-  if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
+  if (!image && image.error().code != Code::kNotFound) return std::unexpected(image.error());
   if (!image || (is_label && image->name_space == owner.value)) return "";
   return image->kind == ImageKind::kShortName ? VendorUrlOf(context, word) : image->url;
 }
@@ -318,7 +318,7 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
   const std::string name = text.substr(0, 200);
   auto failure =
       Fail(Code::kNotFound, "image '{:.200}' not found{}", text, NearNames(images, name));
-  failure.value().unknown_image = name;
+  failure.error().unknown_image = name;
   return failure;
 }
 
@@ -331,7 +331,7 @@ Result<void> CheckImageIsMeant(Context& context, const Caller& caller, const Nam
                                const std::string& word, const std::string& full_name) {
   if (caller.name_space == owner || full_name.empty() || full_name == word) return {};
   const auto callers = FindImageByName(context, caller.name_space, word);
-  if (!callers && callers.error().code != Code::kNotFound) return tl::unexpected(callers.error());
+  if (!callers && callers.error().code != Code::kNotFound) return std::unexpected(callers.error());
   if (!callers || callers->url == full_name || VendorUrlOf(context, word) == full_name) return {};
   const auto owners = FindImageByName(context, owner, full_name);
   if (owners && owners->blob_uuid == callers->blob_uuid) return {};
@@ -383,7 +383,7 @@ Result<std::vector<std::string>> UseFullImageNames(Context& context, const Reque
   // Names that are no longer used stay for an undo.
   const std::string known = group.wanted.dump() + group.previous.dump();
   for (const std::string& name : group.named_in_full) {
-    if (known.find(name) != std::string::npos) in_full.insert(name);
+    if (known.contains(name)) in_full.insert(name);
   }
   for (json* const base : BasesIn(member)) {
     const std::string word = *base;

@@ -60,7 +60,7 @@ Result<Upload> BeginUpload(Context& context, const Request& request, const Uploa
   if (begun) begun = context.store.uploads.Claim(upload, wanted.size);
   if (begun) return upload;
   TRY(DeleteUpload(context, upload.uuid));
-  return tl::unexpected(begun.error());
+  return std::unexpected(begun.error());
 }
 
 Result<Upload> FindUpload(const Context& context, const Caller& caller, const std::string& uuid) {

@@ -19,7 +19,7 @@ constexpr char kPreferWithout[] = "prefer_without_tag";
 constexpr std::array<std::string_view, 4> kTagLists = {kRequireWith, kRequireWithout, kPreferWith,
                                                        kPreferWithout};
 
-bool IsListName(std::string_view key) { return std::ranges::count(kTagLists, key) > 0; }
+bool IsListName(std::string_view key) { return std::ranges::contains(kTagLists, key); }
 
 bool HasAnyTag(const Neighbour& neighbour, const std::set<std::string>& tags) {
   return std::ranges::any_of(neighbour.tags,

@@ -20,7 +20,7 @@ constexpr std::size_t kMaxCommandLine = 64 << 10;
 constexpr int kMostMode = 0177777;
 
 Result<void> CheckGuestArgument(const std::string& text, const char* field, std::size_t most) {
-  if (text.size() <= most && text.find('\0') == std::string::npos) return {};
+  if (text.size() <= most && !text.contains('\0')) return {};
   return Fail(Code::kInvalid, "{} must be 1 to {} bytes long, without NUL bytes", field, most);
 }
 

@@ -37,8 +37,7 @@ std::vector<WantedFeature> FeaturesOf(const InstanceSpec& spec) {
 }
 
 bool Mentions(const std::string& text, Architecture architecture) {
-  return text.find(ToString(architecture)) != std::string::npos ||
-         text.find(KernelName(architecture)) != std::string::npos;
+  return text.contains(ToString(architecture)) || text.contains(KernelName(architecture));
 }
 
 }  // namespace

@@ -108,7 +108,7 @@ void WarnOfClosedWaysIn(const Instance& then, const Instance& now, Warnings& war
     if (former[i] == nullptr) continue;
     const Interface& nic = now.interfaces[i];
     for (const PublishedPort& port : former[i]->published) {
-      if (std::ranges::count(nic.published, port.port, &PublishedPort::port) > 0) continue;
+      if (std::ranges::contains(nic.published, port.port, &PublishedPort::port)) continue;
       warnings.push_back(fmt::format("port {} stays closed; to publish it again: {}", port.port,
                                      CommandToPublish(now, nic, port)));
     }

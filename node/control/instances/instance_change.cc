@@ -72,7 +72,7 @@ void CompareDeadline(Context& context, const Request& request, const Instance& i
 /// Another name of the same file needs no new disk, but a later rebuild must follow that name.
 void CompareImageNames(const InstanceSpec& is, const InstanceSpec& wanted,
                        std::vector<Difference>& differences) {
-  if (std::ranges::count(differences, "disk", &Difference::field) > 0) return;
+  if (std::ranges::contains(differences, "disk", &Difference::field)) return;
   for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
     const std::string kept = is.ImageNameOf(i);
     const std::string named = wanted.ImageNameOf(i);
@@ -104,13 +104,13 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   TRY(store.instances.Lock(is));
   for (std::size_t i = is.interfaces.size(); i < wanted.spec.interfaces.size(); ++i) {
     const auto added = store.interfaces.Add(is.uuid, wanted.spec.interfaces[i]);
-    if (!added) return InField(fmt::format("network[{}]", i), tl::unexpected(added.error()));
+    if (!added) return InField(fmt::format("network[{}]", i), std::unexpected(added.error()));
   }
   TRY(Expose(context, is.uuid, wanted.spec.interfaces));
   TRY(ChangeMetadata(store, store::kInstanceMetadata, is.uuid.value, is.metadata, wanted.metadata));
   if (HasNewLifetime(differences)) TRY(store.instances.DeleteAfter(is.uuid, LifetimeOf(wanted)));
   TRY(store.instances.RecordRequest(is, wanted));
-  if (std::ranges::count(differences, "snapshots", &Difference::field) > 0)
+  if (std::ranges::contains(differences, "snapshots", &Difference::field))
     TRY(store.snapshot_schedules.Set(is.uuid, wanted.snapshots));
   context.wake(is.node);
   WakeHolder(context);
@@ -133,7 +133,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   }
   TRY(CheckSourcesHold(is.spec.interfaces, ways_in));
   auto differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
-  const bool has_other_disks = std::ranges::count(differences, "disk", &Difference::field) > 0;
+  const bool has_other_disks = std::ranges::contains(differences, "disk", &Difference::field);
   if (has_other_disks) {
     TRY(ResolveBases(context, request, wanted, {instance}));
     differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
@@ -213,7 +213,7 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
                                 return {};
                               });
   }();
-  if (!done) return tl::unexpected(InTermsOf(request.body, done.error()));
+  if (!done) return std::unexpected(InTermsOf(request.body, done.error()));
   return change;
 }
 
@@ -239,7 +239,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
           "; for the snapshot of that name: sf instance restore {} {}",
           ReferenceTo(instance.spec.name_space.value, instance.spec.name), snapshot->name);
     }
-    return tl::unexpected(found.error());
+    return std::unexpected(found.error());
   }
   ChangeView change = AsReplacement(instance, wanted);
   Instance successor =

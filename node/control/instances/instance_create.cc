@@ -115,10 +115,10 @@ Result<void> Expose(Context& context, const InstanceId& id, std::vector<Interfac
             ? interfaces.Float(present[i].uuid, wanted[i].open_ports, wanted[i].floating_from)
             : Result<void>();
     if (!floated)
-      return InField(fmt::format("network[{}].float", i), tl::unexpected(floated.error()));
+      return InField(fmt::format("network[{}].float", i), std::unexpected(floated.error()));
     for (const PortSpec& port : wanted[i].published) {
       const auto published = interfaces.Publish(present[i].uuid, port, context.shares_ports);
-      if (!published) return InField("ports", tl::unexpected(published.error()));
+      if (!published) return InField("ports", std::unexpected(published.error()));
     }
   }
   return {};
@@ -144,7 +144,7 @@ Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
                                       const Repeatable& repeatable) {
   auto placed = CreateInLongForm(context, request, repeatable);
   if (placed) return placed;
-  return tl::unexpected(InTermsOf(request.body, placed.error()));
+  return std::unexpected(InTermsOf(request.body, placed.error()));
 }
 
 Result<void> DeleteInstance(Context& context, const Instance& instance) {

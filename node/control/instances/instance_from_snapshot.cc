@@ -114,11 +114,11 @@ Result<void> CheckIsGone(Context& context, const Instance& then, const InstanceS
 
 Result<void> AddSshKeys(const std::string& keys, InstanceSpec& spec) {
   const auto added = images::ReadSshKeys(keys);
-  if (!added) return InField("ssh_key", tl::unexpected(added.error()));
+  if (!added) return InField("ssh_key", std::unexpected(added.error()));
   // Older releases accepted any text, which would make the whole list unreadable.
   auto all = images::ReadSshKeys(spec.ssh_key.value_or("")).value_or(std::vector<std::string>());
   for (const std::string& key : *added) {
-    if (std::ranges::count(all, key) == 0) all.push_back(key);
+    if (!std::ranges::contains(all, key)) all.push_back(key);
   }
   if (!all.empty()) spec.ssh_key = fmt::to_string(fmt::join(all, "\n"));
   return {};

@@ -47,6 +47,7 @@ Result<InstanceDisk> ResolveDisk(const DiskSpec& spec, const std::string& where)
 Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
   if (spec.disks.empty()) return WrongField("disk", "must be a list of at least one disk");
   std::vector<InstanceDisk> disks;
+  disks.reserve(spec.disks.size());
   for (const DiskSpec& disk : spec.disks)
     disks.push_back(TRY(ResolveDisk(disk, fmt::format("disk[{}]", disks.size()))));
   return disks;
@@ -75,7 +76,7 @@ Result<void> CheckSettings(const MemberCreate& request) {
   }
   if (request.ssh_key) {
     const auto keys = images::ReadSshKeys(*request.ssh_key);
-    if (!keys) return InField("ssh_key", tl::unexpected(keys.error()));
+    if (!keys) return InField("ssh_key", std::unexpected(keys.error()));
   }
   if (request.user_data && !DecodeBase64(*request.user_data))
     return WrongField("user_data", "is not valid base64");

@@ -29,7 +29,7 @@ Result<RebuiltInstance> ReturnTo(Context& context, const Request& request, const
   const NewInstance successor{wanted, origin, SameGuest{then}, Predecessor{now, rebuilt.change}};
   rebuilt.successor = TRY(MakeInstance(context, successor, request.warnings)).instance;
   for (const Interface& nic : then.interfaces) {
-    if (std::ranges::count(rebuilt.successor.interfaces, nic.mac, &Interface::mac) > 0) continue;
+    if (std::ranges::contains(rebuilt.successor.interfaces, nic.mac, &Interface::mac)) continue;
     request.warnings.push_back(fmt::format(
         "{} no longer has its interface {}, so its guest may need new network settings; {}",
         now.spec.name, nic.mac, HowToRenewNetworkSettings(rebuilt.successor.spec)));

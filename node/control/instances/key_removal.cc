@@ -199,7 +199,7 @@ Result<void> WarnOfOtherObjects(Context& context, const Request& request, const 
 Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, const InstanceId& id,
                                      const std::string& ssh_key) {
   const auto lines = images::ReadSshKeys(ssh_key);
-  if (!lines) return InField("ssh_key", tl::unexpected(lines.error()));
+  if (!lines) return InField("ssh_key", std::unexpected(lines.error()));
   const Instance instance = TRY(context.store.instances.Find(id));
   if (IsEnding(instance.state))
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));

@@ -249,7 +249,7 @@ Result<void> WarnOfMissingDisks(Context& context, const Request& request,
   const auto snapshot =
       FindOwnSnapshot(context, request.caller, image.substr(image.rfind('/') + 1));
   if (!snapshot && snapshot.error().code != Code::kNotFound)
-    return tl::unexpected(snapshot.error());
+    return std::unexpected(snapshot.error());
   if (!snapshot || std::ranges::count(snapshot->instance.disks, "disk", &InstanceDisk::type) < 2)
     return {};
   request.warnings.push_back(fmt::format(

@@ -16,7 +16,7 @@ Result<bool> WarnIfRefused(const Result<T>& result, const std::string& what, War
   if (result) return true;
   const Error& error = result.error();
   if (error.code == Code::kUnavailable || error.code == Code::kInternal)
-    return tl::unexpected(error);
+    return std::unexpected(error);
   warnings.push_back(fmt::format("{} is not restored: {}", what, error.message));
   return false;
 }

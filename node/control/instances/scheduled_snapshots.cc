@@ -117,7 +117,7 @@ Result<void> RequestDueSnapshot(Context& context, const store::FreshRows& rows, 
     if (requested == true) break;
     if (requested) continue;
     const Error& error = requested.error();
-    if (error.code == Code::kUnavailable) return tl::unexpected(error);
+    if (error.code == Code::kUnavailable) return std::unexpected(error);
     // Otherwise, the instance has changed since the rows were read.
     if (error.code != Code::kNotReady && error.reason != Reason::kLocked)
       TRY(context.store.snapshot_schedules.RecordRefusal(due.instance->uuid, error.message));

@@ -70,7 +70,7 @@ std::string LacksDevices(const Instance& wanted, const Candidate& candidate) {
   if (ChooseDevices(wanted.spec.devices, devices)) return "";
   for (const PciDevice& device : devices) {
     if (!device.problem.empty() &&
-        std::ranges::count(wanted.spec.devices, device.functions.front().model) > 0)
+        std::ranges::contains(wanted.spec.devices, device.functions.front().model))
       return fmt::format("cannot pass through {}, because {}", device.Title(), device.problem);
   }
   return fmt::format("does not have {}", fmt::join(wanted.spec.devices, " and "));
@@ -285,7 +285,7 @@ Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
 }
 
 /// The error for a request that no node has passed.
-tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered) {
+std::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered) {
   const std::string& objections = filtered.objections;
   if (filtered.last_to_object == kAffinityFilter) {
     return InField("metadata.affinity",
@@ -322,8 +322,8 @@ Result<void> CheckTakesInstances(const Instance& wanted, const Candidate& candid
 }
 
 /// A shortage is temporary if a node would take the instance when it is up, undrained and empty.
-tl::unexpected<Error> AddShortage(Error refusal, const Instance& wanted, const Affinity& affinity,
-                                  const PlacementPicture& picture) {
+std::unexpected<Error> AddShortage(Error refusal, const Instance& wanted, const Affinity& affinity,
+                                   const PlacementPicture& picture) {
   std::vector<NodeRecord> emptied = picture.nodes;
   for (NodeRecord& node : emptied) {
     if (node.state != "deleted") node.state = "created";
@@ -338,7 +338,7 @@ tl::unexpected<Error> AddShortage(Error refusal, const Instance& wanted, const A
   } else if (refusal.code == Code::kNoCapacity) {
     refusal.shortage = Shortage::kPermanent;
   }
-  return tl::unexpected(std::move(refusal));
+  return std::unexpected(std::move(refusal));
 }
 
 }  // namespace
@@ -355,7 +355,7 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
   Filtered filtered = ApplyFilters(wanted, affinity, std::move(candidates));
   std::vector<Candidate>& left = filtered.left;
   if (left.empty())
-    return AddShortage(NoNodeFor(wanted, filtered).value(), wanted, affinity, picture);
+    return AddShortage(NoNodeFor(wanted, filtered).error(), wanted, affinity, picture);
   const auto images = ImageMarks(wanted);
   const auto scores = affinity.Scores(picture.neighbours);
   for (Candidate& candidate : left) {

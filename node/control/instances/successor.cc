@@ -78,7 +78,7 @@ Result<Successor> Successor::Admit(Context& context, Instance wanted) {
   wanted.disk_gb = 0;
   for (std::size_t i = 0; i < disks.size(); ++i) {
     const auto image = UsableImageOf(context, wanted.spec.name_space, disks[i]);
-    if (!image) return InField(fmt::format("disk[{}].base", i), tl::unexpected(image.error()));
+    if (!image) return InField(fmt::format("disk[{}].base", i), std::unexpected(image.error()));
     wanted.disk_gb +=
         DiskGb(disks[i], static_cast<std::uint64_t>(image->virtual_size)) + SpareGb(wanted, i);
   }

@@ -48,7 +48,7 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
   TRY(ChangeWaysIn(context, instance.uuid, [&](Context& within) -> Result<void> {
     auto added = within.store.interfaces.Add(instance.uuid, spec);
     if (!added && !added.error().field.empty())
-      return InField("network", tl::unexpected(added.error()));
+      return InField("network", std::unexpected(added.error()));
     made = TRY(std::move(added));
     if (!spec.floating) return {};
     TRY(within.store.interfaces.Float(made.uuid, spec.open_ports, spec.floating_from));
@@ -91,7 +91,7 @@ Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
                                       const InstancePortCreate& request) {
   const auto has_port = [&request](const Interface& interface) {
-    return std::ranges::count(interface.published, request.port, &PublishedPort::port) > 0;
+    return std::ranges::contains(interface.published, request.port, &PublishedPort::port);
   };
   const auto present = std::ranges::find_if(instance.interfaces, has_port);
   const bool changes_sources = !request.from.is_null() && present != instance.interfaces.end();
@@ -110,8 +110,7 @@ Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
                                    const std::string& text, Protocol protocol) {
   const auto port = ToNumber<int>(text);
   for (const Interface& interface : instance.interfaces) {
-    if (!port || std::ranges::count(interface.published, *port, &PublishedPort::port) == 0)
-      continue;
+    if (!port || !std::ranges::contains(interface.published, *port, &PublishedPort::port)) continue;
     TRY(context.store.interfaces.Unpublish(interface.uuid, *port, protocol));
     WakeHolder(context);
     return {};

@@ -68,7 +68,8 @@ Result<void> CheckMayChooseMacs(const Context& context, const Caller& caller,
     };
     if (nic.mac.empty() || std::ranges::any_of(present, has_it)) continue;
     const auto may = CheckMayChooseMac(caller, TRY(CachedNetwork(context, nic.network)), nic);
-    if (!may) return InField(fmt::format("network[{}].macaddress", i), tl::unexpected(may.error()));
+    if (!may)
+      return InField(fmt::format("network[{}].macaddress", i), std::unexpected(may.error()));
   }
   return {};
 }

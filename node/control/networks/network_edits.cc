@@ -14,8 +14,7 @@ Result<void> CheckReachIsAllowed(const Context& context, const NamespaceId& owne
   const Reach allowed = TRY(context.store.namespaces.Find(owner)).reach;
   for (const std::string& entry : wanted) {
     const Reach one = {entry};
-    if (entry == kNoReach || std::ranges::count(present, entry) > 0 ||
-        Narrowed(one, allowed) == one)
+    if (entry == kNoReach || std::ranges::contains(present, entry) || Narrowed(one, allowed) == one)
       continue;
     return InField("reach", Fail(Code::kForbidden,
                                  "reach has {}, which namespace {} may not reach in full; an "
@@ -35,7 +34,7 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
     return Fail(Code::kConflict, "network {} has no NAT, so its guests have no outside access",
                 network.uuid);
   const auto reach = ParseReach(list);
-  if (!reach) return InField("reach", tl::unexpected(reach.error()));
+  if (!reach) return InField("reach", std::unexpected(reach.error()));
   TRY(CheckReachIsAllowed(context, network.name_space, network.reach, *reach));
   TRY(context.store.networks.SetReach(network.uuid, *reach));
   WakeAll(context);

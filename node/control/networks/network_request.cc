@@ -50,7 +50,7 @@ Result<std::vector<DnsRecord>> ParseDnsRecords(const std::vector<DnsEntry>& entr
     const std::string where = fmt::format("dns[{}]", records.size());
     const auto record = ParseDnsRecord(ToApi(entry));
     if (!record) return Blame(where, {Code::kInvalid, record.error().message});
-    if (std::ranges::count(records, record->name, &DnsRecord::name) > 0)
+    if (std::ranges::contains(records, record->name, &DnsRecord::name))
       return WrongField(where, "repeats the name {}", record->name);
     records.push_back(*record);
   }
@@ -150,7 +150,7 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   }
   if (request.netblock != kAnyNetblock) network.netblock = TRY(ParseNetblock(request.netblock));
   const auto reach = ParseReach(request.reach);
-  if (!reach) return InField("reach", tl::unexpected(reach.error()));
+  if (!reach) return InField("reach", std::unexpected(reach.error()));
   network.reach = *reach;
   network.dns_records = TRY(ParseDnsRecords(request.dns));
   network.provide_dhcp = request.provide_dhcp;

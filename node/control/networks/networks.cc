@@ -47,11 +47,11 @@ Result<void> CheckHasNoLookAlike(const Context& context, const Request& request,
 Result<void> ChangeDnsRecords(Context& context, const Network& network,
                               const std::vector<DnsRecord>& wanted) {
   for (const DnsRecord& record : network.dns_records) {
-    if (std::ranges::count(wanted, record.name, &DnsRecord::name) > 0) continue;
+    if (std::ranges::contains(wanted, record.name, &DnsRecord::name)) continue;
     TRY(context.store.networks.DeleteDnsRecord(network.uuid, record.name));
   }
   for (const DnsRecord& record : wanted) {
-    if (std::ranges::count(network.dns_records, record) > 0) continue;
+    if (std::ranges::contains(network.dns_records, record)) continue;
     TRY(context.store.networks.SetDnsRecord(network.uuid, record));
   }
   return {};
@@ -165,7 +165,7 @@ void WarnIfSiteLacksIpv6(const Context& context, const Request& request, const N
 }
 
 bool NamesNetwork(const InstanceSpec& spec, const char* name) {
-  return std::ranges::count(spec.interfaces, name, &InterfaceSpec::network_name) > 0;
+  return std::ranges::contains(spec.interfaces, name, &InterfaceSpec::network_name);
 }
 
 /// `name` is kDefaultNetwork or kJobsNetwork.
@@ -179,7 +179,7 @@ Result<void> MakeAutomaticNetwork(Context& context, const Caller& caller,
       context, wanted, is_for_jobs ? store::NetworkOrigin::kJobs : store::NetworkOrigin::kRequest);
   // Another call may have made it at the same time.
   if (made || made.error().reason == Reason::kNameInUse) return {};
-  return InField("network", tl::unexpected(made.error()));
+  return InField("network", std::unexpected(made.error()));
 }
 
 }  // namespace
@@ -216,7 +216,7 @@ Result<void> FindNetworks(Context& context, InstanceSpec& spec) {
       network = Fail(Code::kNotFound, "network {} not found", network->uuid);
     if (!network)
       return InField(fmt::format("network[{}].network_uuid", networks.size()),
-                     tl::unexpected(network.error()));
+                     std::unexpected(network.error()));
     nic.network = network->uuid;
     networks.push_back(*std::move(network));
   }
@@ -255,7 +255,7 @@ Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const In
     if (!NamesNetwork(spec, name) || !caller.Owns(spec.name_space)) continue;
     const auto found =
         TRY(context.store.networks.List({.name_space = spec.name_space, .name = name}));
-    if (std::ranges::count(found, NetworkState::kCreated, &Network::state) == 0)
+    if (!std::ranges::contains(found, NetworkState::kCreated, &Network::state))
       missing.emplace_back(name);
   }
   if (missing.empty()) return body(context);
@@ -270,7 +270,7 @@ Result<Network> CreateNetwork(Context& context, const Request& request) {
   const Network wanted = TRY(ParseNetworkRequest(request.body, request.caller));
   TRY(CheckMayChange(request.caller, wanted));
   if (const auto named = CheckIsNoFormula(wanted.name, "name"); !named)
-    return InField("name", tl::unexpected(named.error()));
+    return InField("name", std::unexpected(named.error()));
   TRY(CheckHasNoLookAlike(context, request, wanted));
   TRY(CheckReachIsAllowed(context, wanted.name_space, {}, wanted.reach));
   TRY(WarnOfBridges(context, request, wanted));

@@ -18,7 +18,7 @@ namespace {
 using Interfaces = std::vector<InterfaceSpec>;
 
 void WarnOnce(std::string warning, std::vector<std::string>& warnings) {
-  if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
+  if (!std::ranges::contains(warnings, warning)) warnings.push_back(std::move(warning));
 }
 
 /// Floating addresses pass from one tenant to another.
@@ -43,7 +43,7 @@ void WarnOfFloatingSources(const Context& context, const Sources& sources,
 bool IsRestricted(const std::optional<Sources>& from) { return from && !from->is_all(); }
 
 bool AdmitsAnybody(const std::optional<Sources>& from) {
-  return !IsRestricted(from) || std::ranges::count(from->netblocks(), "0.0.0.0/0") > 0;
+  return !IsRestricted(from) || std::ranges::contains(from->netblocks(), "0.0.0.0/0");
 }
 
 AdmittedPorts OpenPortsOf(const InterfaceSpec& nic) {
@@ -207,7 +207,7 @@ Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const
     if (HasAllPorts(old[i]) && !wanted[i].open_ports) wanted[i].open_ports.emplace();
   }
   if (const auto named = CheckNamesPorts(wanted); !named)
-    return InField("instance." + named.error().field, tl::unexpected(named.error()));
+    return InField("instance." + named.error().field, std::unexpected(named.error()));
   TRY(CheckSourcesHold(WithPortsOf(before, old), WithPortsOf(after, wanted)));
   if (before.uuid.empty() || before.published == after.published) return {};
   for (const Instance& member : TRY(context.store.instances.List({.group = before.uuid}))) {

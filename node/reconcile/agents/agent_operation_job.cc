@@ -50,7 +50,7 @@ Result<std::unique_ptr<AgentRun>> AgentOperationJob::Begin(const AgentOperation&
   const Error error = prepared ? claimed.error() : prepared.error();
   if (error.code == Code::kConflict) return Run();
   if (error.code == Code::kUnavailable || error.code == Code::kNotReady) {
-    return tl::unexpected(error);
+    return std::unexpected(error);
   }
   TRY(store_.agent_operations.Fail(operation, error.message));
   return Run();

@@ -42,7 +42,7 @@ bool IsRefusal(std::string_view command) {
 
 /// An agent that sends text puts U+FFFD in the place of other bytes.
 bool HasReplacedBytes(const json& packet, const char* stream) {
-  return TextAt(packet, stream).find("\uFFFD") != std::string::npos;
+  return TextAt(packet, stream).contains("\uFFFD");
 }
 
 /// The name of a command in its packet.

@@ -41,7 +41,7 @@ std::string MissedPanic(const std::filesystem::path& log) {
   return signs.ends_with_panic() ? end : "";
 }
 
-tl::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "the agent is not responding"); }
+std::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "the agent is not responding"); }
 
 }  // namespace
 

@@ -115,7 +115,7 @@ bool GroupKeeper::Pass() {
     if (std::exchange(changes_, (*rows)->changes) != (*rows)->changes) changed_ = now;
     const store::Picture& picture = **rows;
     std::erase_if(pauses_, [&](const auto& one) {
-      return std::ranges::count(picture.groups, one.first, &Group::uuid) == 0;
+      return !std::ranges::contains(picture.groups, one.first, &Group::uuid);
     });
     ports_.Record(Probe(picture));
     for (const Group& group : picture.groups) {
@@ -234,7 +234,7 @@ Result<void> GroupKeeper::AdoptPort(const Group& group, const std::vector<Instan
         ports.push_back(*port);
     }
     const auto open = steps_.are_open(ports);
-    const bool answers = std::ranges::count(open, net::PortState::kOpen) > 0;
+    const bool answers = std::ranges::contains(open, net::PortState::kOpen);
     const auto is_unknown = [](net::PortState state) {
       return state == net::PortState::kUnknown || state == net::PortState::kNoRoute;
     };

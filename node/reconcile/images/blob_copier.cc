@@ -67,7 +67,7 @@ Result<BlobLocation> BlobCopier::Copy(const BlobId& blob, std::vector<BlobLocati
     }
     const Error& error = copied.error();
     // No other node can help.
-    if (error.code == Code::kNoCapacity || stop.stop_requested()) return tl::unexpected(error);
+    if (error.code == Code::kNoCapacity || stop.stop_requested()) return std::unexpected(error);
     if (error.code == Code::kNotReady) {
       ++busy_;
       busy = true;

@@ -164,7 +164,7 @@ Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token
     std::filesystem::remove(part, ignored);
     const Error& error = from.error();
     const bool given_up = error.code == Code::kUnavailable && !stop.stop_requested();
-    if (!given_up) return tl::unexpected(error);
+    if (!given_up) return std::unexpected(error);
     // A node does not notice by itself that it has sent wrong bytes.
     TRY(AskOthersToVerify(blob.uuid));
     if (!files_.IsDamaged(blob.sha256)) return Fail(Code::kNotFound, "{}", error.message);

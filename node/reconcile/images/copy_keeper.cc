@@ -101,7 +101,7 @@ void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
   out_of_reach_ = plan->out_of_reach;
   if (stored_here) std::ranges::for_each(plan->others, wake_other_);
   std::erase_if(failed_, [&](const auto& one) {
-    return !copying_.contains(one.first) && std::ranges::count(plan->to_copy, one.first) == 0;
+    return !copying_.contains(one.first) && !std::ranges::contains(plan->to_copy, one.first);
   });
   for (const BlobId& blob : plan->to_copy) Copy(blob);
 }

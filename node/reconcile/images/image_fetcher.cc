@@ -43,7 +43,7 @@ class ImageFetcher::Claim {
       asker = sources.Claim(url, self, *asker);
     if (!asker) {
       fetcher.has_stale_claim_ = true;  // It may have been written.
-      return tl::unexpected(asker.error());
+      return std::unexpected(asker.error());
     }
     if (*asker == self) return Claim(fetcher, url);
     return Fail(Code::kNotReady, "node {} is fetching {}", *asker, url);
@@ -141,7 +141,7 @@ Result<void> ImageFetcher::AskSource(const std::string& url, const images::Image
   const auto check = [&](const images::Route& route) -> Result<void> {
     tried = route;
     verdict = access_.Judge(store_, url, route);
-    if (!verdict) return tl::unexpected(verdict.error());
+    if (!verdict) return std::unexpected(verdict.error());
     report.readers = verdict->permitted;
     if (verdict->is_wanted) return {};
     return Fail(Code::kForbidden, "{}: outside the reach of the namespaces that need it", url);
@@ -150,7 +150,7 @@ Result<void> ImageFetcher::AskSource(const std::string& url, const images::Image
   const auto image = cache_.Fetch(source, std::ref(report), stop, check);
   if (stop.stop_requested()) return Fail(Code::kUnavailable, "the fetch of {} was stopped", url);
   if (!image) {
-    if (!verdict) return tl::unexpected(verdict.error());
+    if (!verdict) return std::unexpected(verdict.error());
     log::Warn("image not fetched url={} error={}", url, image.error().message);
     const NamespaceScope permitted =
         tried.empty() ? NamespaceScope::All() : TRY(Enforce(url, tried));
@@ -202,7 +202,7 @@ Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressRepor
     if (!verdict.is_wanted) return true;
     report.readers = verdict.permitted;
     const auto copied = Copy(*known, report, stop);
-    if (!copied && copied.error().code == Code::kNotReady) return tl::unexpected(copied.error());
+    if (!copied && copied.error().code == Code::kNotReady) return std::unexpected(copied.error());
     if (!copied) {
       log::Info("image not copied url={} error={}", image.url, copied.error().message);
       return copied.error().code == Code::kNotFound;
@@ -300,7 +300,7 @@ Result<bool> ImageFetcher::VerifyRestore(const Instance& instance, const std::st
     for (const StoredBlob& stored : TRY(store_.blobs.List({.uuid = id}))) {
       const auto file = shelf_.Bring(stored.blob, stop);
       if (file) continue;
-      if (file.error().code != Code::kNotFound) return tl::unexpected(file.error());
+      if (file.error().code != Code::kNotFound) return std::unexpected(file.error());
       TRY(store_.instances.Fail(instance.uuid, file.error().message));
       return false;
     }

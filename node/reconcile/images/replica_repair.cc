@@ -149,7 +149,7 @@ Result<void> ReplicaRepair::FetchFromSource(const Blob& blob) {
   const auto image = cache_.Fetch({source->url, blob.sha256}, {}, stop_.get_token());
   if (image) return {};
   if (image.error().code == Code::kCorrupt) changed_at_source_.insert(blob.uuid);
-  return tl::unexpected(image.error());
+  return std::unexpected(image.error());
 }
 
 Result<std::string> ReplicaRepair::NameOf(const fs::path& file) const {

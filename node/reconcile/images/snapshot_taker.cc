@@ -132,7 +132,7 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
   const auto flushed = running ? steps.Run("flush", [&] { return flush_(id); }) : Result<void>();
   for (Copy& copy : copies) copy.snapshot.flushed = flushed.has_value();
   const auto state = hypervisor_.State(id);
-  if (!state && state.error().code != Code::kNotFound) return tl::unexpected(state.error());
+  if (!state && state.error().code != Code::kNotFound) return std::unexpected(state.error());
   const bool runs = state && !IsOff(*state);
   if (runs != running)
     return Fail(Code::kNotReady,
@@ -321,7 +321,7 @@ Result<void> SnapshotTaker::Follow(const InstanceId& id, const std::stop_token& 
     const auto progress = hypervisor_.FollowCopy(id);
     // libvirtd may be restarting. QEMU makes the copy, and continues.
     if (!progress && progress.error().code != Code::kUnavailable) {
-      return tl::unexpected(progress.error());
+      return std::unexpected(progress.error());
     }
     if (progress && progress->done) return {};
     if (progress && progress->bytes != last.bytes) {

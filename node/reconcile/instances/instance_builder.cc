@@ -116,7 +116,7 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   // A restored row does not know that the instance was built later.
   const bool used = disposal_.IsUsed(id);
   auto made = images ? MakeAndStart(instance, *images, steps)
-                     : Result<void>(tl::unexpected(images.error()));
+                     : Result<void>(std::unexpected(images.error()));
   // The guest boots meanwhile, but the row must not say `created` before its files are safe.
   if (made) made = steps.Run("flush", [&] { return FlushFiles(id, FilesOf(id)); });
   if (!made && made.error().code == Code::kUnavailable) return made;
@@ -227,7 +227,7 @@ Result<Network> InstanceBuilder::FindNetwork(const NetworkId& id) const {
 
 Result<bool> InstanceBuilder::Runs(const InstanceId& id) const {
   const auto state = hypervisor_.State(id);
-  if (!state && state.error().code != Code::kNotFound) return tl::unexpected(state.error());
+  if (!state && state.error().code != Code::kNotFound) return std::unexpected(state.error());
   return state && !IsOff(*state);
 }
 
@@ -365,12 +365,12 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
     }
     // A rebuild frees the device in the database before the old QEMU has ended.
     const std::string& cause = started.error().message;
-    if (cause.find("is in use by driver QEMU, domain " +
-                   compute::DomainPrefix(settings_.cluster_id)) != cause.npos)
+    if (cause.contains("is in use by driver QEMU, domain " +
+                       compute::DomainPrefix(settings_.cluster_id)))
       return Fail(Code::kUnavailable, "{}", cause);
     const bool port_taken = !IsPortFree(settings_.console_address, instance.console_port) ||
                             !IsPortFree(settings_.console_address, instance.vdi_port);
-    if (!port_taken || attempt >= kPortAttempts) return tl::unexpected(started.error());
+    if (!port_taken || attempt >= kPortAttempts) return std::unexpected(started.error());
   }
 }
 

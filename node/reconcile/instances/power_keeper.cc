@@ -207,7 +207,7 @@ Result<void> PowerKeeper::Step(const InstanceId& id, PowerAction planned) {
   Result<Instance> row = facts.row_is_stale ? Result<Instance>(Instance(*cached->instances.at(id)))
                                             : options_.store.instances.Find(id);
   if (!row && row.error().code == Code::kNotFound) pending_.Forget(id);
-  if (!row) return tl::unexpected(row.error());
+  if (!row) return std::unexpected(row.error());
 
   facts.domain = TRY(FindDomain(id));
   if (facts.domain && facts.pending && facts.pending->request == PowerRequest::kReboot)
@@ -274,7 +274,7 @@ Result<void> PowerKeeper::OnFailedRestart(const Instance& row, bool has_domain,
                                           const Error& error) {
   const InstanceId& id = row.uuid;
   if (error.code == Code::kUnavailable || error.code == Code::kNoCapacity)
-    return tl::unexpected(error);
+    return std::unexpected(error);
   // This node removes a domain and its directory together, so a disk of the host is not mounted.
   const bool unmounted = has_domain && !Exists(FilesOf(id).folder());
   bool whole = true;
@@ -343,7 +343,7 @@ Result<std::optional<ActualDomain>> PowerKeeper::FindDomain(const InstanceId& id
   const auto state = options_.hypervisor.State(id);
   if (state) return std::optional(ToActualDomain(*state));
   if (state.error().code == Code::kNotFound) return std::optional<ActualDomain>();
-  return tl::unexpected(state.error());
+  return std::unexpected(state.error());
 }
 
 Result<void> PowerKeeper::RecordPower(const Instance& row) {

@@ -80,8 +80,7 @@ void AddressWatch::Filter(std::uint64_t term, const std::string& held, net::Want
     const auto [entry, is_new] = addresses_.try_emplace(address);
     if (!is_new || recorded_.empty()) continue;
     const bool is_listed =
-        fmt::format(",{},", recorded_).find(fmt::format(",{},", ToString(address))) !=
-        std::string::npos;
+        fmt::format(",{},", recorded_).contains(fmt::format(",{},", ToString(address)));
     entry->second.is_held = is_listed || !takes_over || recorded_ == store::kAllAddresses;
     entry->second.answers = is_listed ? 1 : 0;
   }

@@ -43,7 +43,7 @@ ConnectionKeeper::ConnectionKeeper(EventLoop& loop, WorkerPool& workers,
 
 Result<void> ConnectionKeeper::Pass() {
   constexpr std::uint64_t kPassesPerPruning = 600;
-  if (!notices_) return tl::unexpected(notices_.error());
+  if (!notices_) return std::unexpected(notices_.error());
   const auto rows = rows_.Last();
   if (rows->as_of == 0) return {};
   const std::set<int> bridges = notices_->HeardNewGateways();

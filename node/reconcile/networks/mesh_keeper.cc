@@ -284,7 +284,7 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
   }
   const auto guarded = guard_.Keep(Senders(kernel));
   pass.nics = [&]() -> Result<void> {
-    if (!nics) return tl::unexpected(nics.error());
+    if (!nics) return std::unexpected(nics.error());
     const auto wanted_nics = TRY(Nics(*rows.value_or(rows_.Last()), kernel));
     ReportLanProblem(FindLanProblem(wanted_nics, kernel));
     return rows ? nics_.Keep(wanted_nics, *nics) : nics_.Reconnect(wanted_nics);
@@ -405,7 +405,7 @@ Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interf
                                    .encrypted = encrypted};
     const auto outcome = TRY(mesh_.Keep(wanted, kernel));
     const auto error = outcome.errors.find(network.uuid);
-    if (error != outcome.errors.end()) return tl::unexpected(error->second);
+    if (error != outcome.errors.end()) return std::unexpected(error->second);
     TRY(guard_.Cover(network.vni, Senders(kernel)));
   }
   const net::GuestNic nic = TRY(ToGuestNic(*rows_.Last(), interface, network, mtu, kernel));

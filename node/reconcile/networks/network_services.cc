@@ -218,7 +218,7 @@ PeriodicJob::Finish NetworkServices::Pass() {
 Result<void> NetworkServices::KeepContainer() {
   const Result<void> prepared = Prepare();
   loop_.Post([this, capable = prepared.has_value()] { on_capable_(capable); });
-  if (!prepared) return tl::unexpected(prepared.error());
+  if (!prepared) return std::unexpected(prepared.error());
   const Duty duty = *duty_.Read();
   if (!duty.serving && duty.unsure) return {};
   TRY(duty.serving ? RunContainer() : StopServing());
@@ -266,7 +266,7 @@ void NetworkServices::Detach(net::BootTime deadline, const std::function<void()>
 Result<void> NetworkServices::Prepare() {
   const auto answers = docker_.List();
   has_image_ = has_image_ && answers;
-  if (!answers) return tl::unexpected(answers.error());
+  if (!answers) return std::unexpected(answers.error());
   if (has_image_) return {};
   if (settings_.program.empty()) return Fail(Code::kInternal, "sf-services is not installed");
   const std::string image = TRY(net::ServicesImage(settings_.program, settings_.dnsmasq));
@@ -277,7 +277,7 @@ Result<void> NetworkServices::Prepare() {
 
 Result<void> NetworkServices::Serve(std::uint64_t term) {
   const auto rows = RowsToServe();
-  auto written = rows ? WriteRows(*rows, term) : tl::unexpected(rows.error());
+  auto written = rows ? WriteRows(*rows, term) : std::unexpected(rows.error());
   served_rows_ = written ? *rows : nullptr;
   if (!written && written.error().code == Code::kUnavailable) return {};
   return written;
@@ -325,7 +325,7 @@ Result<void> NetworkServices::RunContainer() {
   const auto running = docker_.Ensure(spec);
   if (!running) {
     has_image_ = false;
-    return tl::unexpected(running.error());
+    return std::unexpected(running.error());
   }
   if (std::exchange(container_id_, running->id) != running->id) heartbeat_.NoteNewContainer();
   return {};
@@ -358,7 +358,7 @@ void NetworkServices::TellFullNames(const NetworkId& network,
   const auto row = rows->networks.find(network);
   if (row == rows->networks.end()) return;
   for (const std::string& name : row->second->Reachable()) {
-    if (std::ranges::count(sets, net::SetOfName(name)) == 0) continue;
+    if (!std::ranges::contains(sets, net::SetOfName(name))) continue;
     (void)events_.Add({Action::kReachOverflowed, network, {{"name", name}}});
   }
 }

@@ -29,7 +29,7 @@ void DescribeReach(const Network& network, net::WantedNetwork& wanted) {
       wanted.reaches_internet = true;
     } else if (!IsNetblockEntry(entry)) {
       if (entry != kNoReach) wanted.reach_names.push_back(entry);
-    } else if (std::ranges::count(listed, entry) == 0) {
+    } else if (!std::ranges::contains(listed, entry)) {
       (IsIpv6Entry(entry) ? wanted.internet_blocks6 : wanted.internet_blocks).push_back(entry);
     }
   }

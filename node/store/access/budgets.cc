@@ -54,7 +54,7 @@ std::int64_t ExcessOf(const Limits& assigned, const Limits& budget, const std::s
   return std::max<std::int64_t>(0, assigned.at(resource) - budget.at(resource));
 }
 
-tl::unexpected<Error> OverBudget(tl::unexpected<Error> failure) {
+std::unexpected<Error> OverBudget(std::unexpected<Error> failure) {
   return WithShortage(Shortage::kPermanent, Because(Reason::kQuotaExceeded, std::move(failure)));
 }
 

@@ -97,7 +97,7 @@ Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name,
                 {kFailedInstances, row.Integer(9)}};
 }
 
-tl::unexpected<Error> OverQuota(Shortage shortage, tl::unexpected<Error> failure) {
+std::unexpected<Error> OverQuota(Shortage shortage, std::unexpected<Error> failure) {
   return WithShortage(shortage, Because(Reason::kQuotaExceeded, std::move(failure)));
 }
 

@@ -148,7 +148,7 @@ Result<void> InsertNamespace(Session& session, const NamespaceId& name) {
       name, ToColumn(DefaultReach(setting.empty() ? "" : setting[0].Text(0))));
   if (!inserted && inserted.error().code == Code::kConflict)
     return Fail(Code::kConflict, "namespace {} already exists", name);
-  if (!inserted) return tl::unexpected(inserted.error());
+  if (!inserted) return std::unexpected(inserted.error());
   return DisownDeleted(session, name);
 }
 

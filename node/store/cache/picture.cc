@@ -24,7 +24,7 @@ void ForEach(const Map& map, const std::optional<Id>& uuid, Visit visit) {
 }
 
 bool IsIn(const Instance& instance, const std::optional<NetworkId>& network) {
-  return !network || std::ranges::count(instance.interfaces, *network, &Interface::network) > 0;
+  return !network || std::ranges::contains(instance.interfaces, *network, &Interface::network);
 }
 
 template <class Record>

@@ -244,7 +244,7 @@ Result<void> PictureReader::RenewKeys(const Keys& names, Picture& picture) const
     } else if (keys.error().code == Code::kNotFound) {
       picture.keys.erase(id);
     } else {
-      return tl::unexpected(keys.error());
+      return std::unexpected(keys.error());
     }
   }
   return {};

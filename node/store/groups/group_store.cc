@@ -187,7 +187,7 @@ Result<Group> GroupStore::Create(const Group& wanted) {
       return Because(Reason::kNameInUse,
                      Fail(Code::kConflict, "group {} already exists", wanted.name));
     }
-    if (!inserted) return tl::unexpected(inserted.error());
+    if (!inserted) return std::unexpected(inserted.error());
     return events_.Add(session, {Action::kGroupCreated, wanted.uuid});
   }));
   return Find(wanted.uuid);
@@ -243,7 +243,7 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
     const PublishedPort port = TRY(wanted.AddedTo(group.published));
-    if (std::ranges::count(group.published, port) > 0) return {};
+    if (std::ranges::contains(group.published, port)) return {};
     if (const auto event = ChangeInPlace(id, group.published, port))
       return SetGroupPorts(session, events_, group, *event);
     // A port becomes public without being closed first.
@@ -252,7 +252,7 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
       return Fail(Code::kInvalid, "group {} has reached the limit of {} published ports",
                   group.name, kMaxPorts);
     }
-    if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
+    if (std::ranges::contains(group.published, port.port, &PublishedPort::port)) {
       return Because(Reason::kAddressInUse,
                      Fail(Code::kConflict, "port {} is already published", port.port));
     }
@@ -379,7 +379,7 @@ Result<void> GroupStore::End(const Group& group, const std::vector<Instance>& me
     if (!holds || PlannedFrom(present) != PlannedFrom(members))
       return Fail(Code::kNotReady, "group {} has changed", group.name);
     for (const Instance& member : present) {
-      if (std::ranges::count(ending, member.uuid) == 0) continue;
+      if (!std::ranges::contains(ending, member.uuid)) continue;
       TRY(BeginDeletion(session, events_, member.uuid, Action::kMemberRemoved, {{"reason", why}}));
       if (member.lost_from) TRY(EndLost(session, events_, member.uuid, member.node.value));
     }

@@ -127,7 +127,7 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
             BlobIsMissing(), kMissingFile),
         {instance.uuid.value, instance.spec.name_space.value, SnapshotUrl(instance.uuid, "")}));
     for (const Snapshot& row : unfinished) {
-      if (std::ranges::count(snapshots, row.blob, &Snapshot::blob) == 0) snapshots.push_back(row);
+      if (!std::ranges::contains(snapshots, row.blob, &Snapshot::blob)) snapshots.push_back(row);
     }
     if (!with_named) std::erase_if(snapshots, [](const Snapshot& one) { return one.is_named; });
     std::ranges::stable_sort(snapshots, {}, &Snapshot::created_at);

@@ -37,7 +37,7 @@ Result<AgentOperation> ReadOperation(const Row& row, std::size_t first_column = 
   return operation;
 }
 
-tl::unexpected<Error> HasEnded(const AgentOperationId& id) {
+std::unexpected<Error> HasEnded(const AgentOperationId& id) {
   return Fail(Code::kConflict, "agent operation {} has already finished", id);
 }
 

@@ -43,7 +43,7 @@ Result<std::optional<int>> FirstFreePort(Session& session, const NodeId& node, i
   return std::optional(static_cast<int>(rows[0].Integer(0)));
 }
 
-tl::unexpected<Error> NoFreePort(const NodeId& node, const PortRange& ports) {
+std::unexpected<Error> NoFreePort(const NodeId& node, const PortRange& ports) {
   return Fail(Code::kNoCapacity, "node {} has no free port between {} and {}", node, ports.first,
               ports.last);
 }
@@ -254,7 +254,7 @@ Result<void> InstanceStore::ClaimPorts(Session& session, Instance& instance) con
       instance.vdi_port = vdi;
       return {};
     }
-    if (taken.error().code != Code::kConflict) return tl::unexpected(taken.error());
+    if (taken.error().code != Code::kConflict) return std::unexpected(taken.error());
     console = TRY(NextFreePort(session, instance.node, console));
     vdi = TRY(NextFreePort(session, instance.node, console + 1));
     if (console == vdi) break;

@@ -82,7 +82,7 @@ Result<bool> ChangeState(Session& session, const InstanceId& id, Transition tran
   from.reserve(rule.from.size());
   for (const InstanceState state : rule.from) from.push_back(ToString(state));
   std::vector<Parameter> values;
-  if (rule.also_sets.find('?') != std::string_view::npos) values.emplace_back(argument);
+  if (rule.also_sets.contains('?')) values.emplace_back(argument);
   values.emplace_back(id.value);
   return TRY(session.ExecuteBound(
              fmt::format("UPDATE instances SET {} WHERE uuid = ? AND state IN ('{}') AND {}",

@@ -183,7 +183,7 @@ Result<void> InstanceStore::FailWaitingFor(const NodeId& node, const std::string
                                            const NamespaceScope& among) {
   for (const Instance& instance : TRY(List({.node = node}))) {
     if (IsUnderConstruction(instance.state) && among.Contains(instance.spec.name_space) &&
-        std::ranges::count(DisksToMake(instance), url, &InstanceDisk::url) > 0)
+        std::ranges::contains(DisksToMake(instance), url, &InstanceDisk::url))
       TRY(Fail(instance.uuid, message));
   }
   return {};

@@ -119,7 +119,7 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
         "INSERT INTO addresses (network_uuid, address, owner_uuid) VALUES (?, ?, ?)", network.uuid,
         address.value, owner);
     if (taken) return ToString(address);
-    if (taken.error().code != Code::kConflict) return tl::unexpected(taken.error());
+    if (taken.error().code != Code::kConflict) return std::unexpected(taken.error());
     if (wanted.empty()) continue;
     return WithShortage(Shortage::kAddress,
                         Because(Reason::kAddressInUse,

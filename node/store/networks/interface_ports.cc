@@ -53,7 +53,7 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
       network, in_cluster, own, in_cluster, network, network));
   for (const Row& row : rows) {
     for (const PublishedPort& taken : ParsePublished(row.Text(0))) {
-      if (std::ranges::count(ports, taken.port, &PublishedPort::port) == 0) continue;
+      if (!std::ranges::contains(ports, taken.port, &PublishedPort::port)) continue;
       return Because(Reason::kAddressInUse,
                      Fail(Code::kConflict, "port {} is already published", taken.port));
     }
@@ -213,7 +213,7 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
       return events_.Add(session, event);
     };
     const PublishedPort port = TRY(wanted.AddedTo(published));
-    if (std::ranges::count(published, port) > 0) return {};
+    if (std::ranges::contains(published, port)) return {};
     if (const auto event = ChangeInPlace(interface.instance, published, port))
       return record(*event);
     // A port becomes public without being closed first.

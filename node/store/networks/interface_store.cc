@@ -59,7 +59,7 @@ Result<void> InsertInterface(Session& session, const LockedNetwork& network, Int
         interface.uuid, interface.network, interface.instance, interface.order, interface.mac,
         interface.ipv4, interface.floating, open_ports, interface.model);
     if (inserted) return {};
-    if (inserted.error().code != Code::kConflict) return tl::unexpected(inserted.error());
+    if (inserted.error().code != Code::kConflict) return std::unexpected(inserted.error());
     if (!mac.empty() || attempt == kMacAttempts) {
       return Because(Reason::kAddressInUse,
                      Fail(Code::kConflict, "the MAC address {} is in use in network {}",
@@ -94,7 +94,7 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
   if (spec.with_address) {
     const auto taken = TakeAddress(session, network, spec.address, made.uuid.value);
     if (!taken)
-      return InField(spec.address.empty() ? "" : "address", tl::unexpected(taken.error()));
+      return InField(spec.address.empty() ? "" : "address", std::unexpected(taken.error()));
     made.ipv4 = *taken;
   }
   if (spec.floating) {
@@ -107,10 +107,10 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
 }
 
 /// Names the entry of the request's `network` for which an interface could not be made.
-tl::unexpected<Error> InInterface(int order, Error error) {
-  if (error.code == Code::kUnavailable) return tl::unexpected(std::move(error));
+std::unexpected<Error> InInterface(int order, Error error) {
+  if (error.code == Code::kUnavailable) return std::unexpected(std::move(error));
   error.field = fmt::format("network[{}]{}{}", order, error.field.empty() ? "" : ".", error.field);
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 /// Whether the namespace of `instance` may have another floating address. Call it before a network
@@ -225,7 +225,7 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
       to, interface.order, interface.ipv4, spec.mac.empty() ? interface.mac : spec.mac, spec.model,
       id);
   if (changed) return LockInterface(session, id);
-  if (changed.error().code != Code::kConflict) return tl::unexpected(changed.error());
+  if (changed.error().code != Code::kConflict) return std::unexpected(changed.error());
   return Because(
       Reason::kAddressInUse,
       Fail(Code::kConflict, "the MAC address {} is in use in network {}", spec.mac, network.uuid));

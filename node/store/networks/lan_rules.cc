@@ -84,7 +84,7 @@ Result<void> CheckReachHolds(Session& session, const NamespaceId& name) {
   if (lans.empty()) return {};
   Reach reach;
   TRY(ReadColumn(lans[0], 1, reach));
-  if (std::ranges::count(reach, kInternet) > 0) return {};
+  if (std::ranges::contains(reach, kInternet)) return {};
   return Fail(Code::kConflict,
               "namespace {} cannot have both a reach without internet and the LAN network {}, "
               "which has no gateway that could enforce the list",

@@ -26,12 +26,13 @@ struct EarlierNode {
 
 Result<std::vector<EarlierNode>> SelectEarlierNodes(Session& session) {
   std::vector<EarlierNode> nodes;
-  auto rows = session.Query(
+  const auto rows = session.Query(
       "SELECT name, software, state <> 'stopped' AND ABS(UNIX_TIMESTAMP(NOW(6)) - heartbeat) <= ?"
       " FROM nodes WHERE state <> 'deleted' ORDER BY name",
       kNodeLivesFor);
   if (!rows && Session::Connection::Of(session).last_failure == Failure::kNoTable) return nodes;
-  for (const Row& row : TRY(std::move(rows))) {
+  if (!rows) return std::unexpected(rows.error());
+  for (const Row& row : *rows) {
     if (IsOlderRelease(row.Text(1), ThisVersion()))
       nodes.push_back({row.Text(0), row.Text(1), row.Integer(2) != 0});
   }

@@ -138,7 +138,7 @@ Result<T> Session::Connection::Guarded(Durations& took, const std::function<T()>
   } catch (const sql::SQLException& e) {
     Note(Classify(e.getErrorCode()));
     if (last_failure == Failure::kServerGone) Close();
-    return tl::unexpected(ToError(e));
+    return std::unexpected(ToError(e));
   } catch (const std::exception& e) {
     last_failure = Failure::kOther;
     return Fail(Code::kInternal, "database error: {}", e.what());
@@ -229,7 +229,7 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
   });
   if (!opened) {
     Close();  // It may be open without the settings.
-    return tl::unexpected(opened.error());
+    return std::unexpected(opened.error());
   }
   // While the daemons switch to another host, they use two hosts for some seconds. A change that
   // the other host has acknowledged was received here, but may not be applied yet. With this
@@ -355,7 +355,7 @@ Result<void> Session::Connection::Script(std::string_view statement) {
     const std::unique_ptr<sql::Statement> plain(Live().createStatement());
     return plain->execute(sql::SQLString(statement.data(), statement.size()));
   });
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   return {};
 }
 

@@ -289,7 +289,7 @@ struct Database::Pool {
     UnreadyHosts found;
     for (const std::size_t i : known.order) {
       const std::string& name = known.options.hosts.at(i).name;
-      if (members.find("," + name + ":") == std::string::npos) {
+      if (!members.contains("," + name + ":")) {
         found.missing.push_back(name);
       } else if (i != chosen && !(Ready(known, i) && known.servers.at(i)->check.synced)) {
         found.behind.push_back(name);

@@ -210,10 +210,10 @@ class Database {
     std::optional<Result<T>> outcome;
     const Result<void> done = Attempt(mode, [&](Session& session) -> Result<void> {
       outcome = body(session);
-      if (!*outcome) return tl::unexpected(outcome->error());
+      if (!*outcome) return std::unexpected(outcome->error());
       return {};
     });
-    if (!done) return tl::unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     return *std::move(outcome);
   }
   Result<void> Attempt(Mode mode, const std::function<Result<void>(Session&)>& body);

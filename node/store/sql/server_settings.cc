@@ -34,7 +34,7 @@ void Add(std::string& text, const std::string& more) { text += (text.empty() ? "
 
 std::string AdviseOnFlush(const std::string& version, const std::string& flush) {
   // MySQL lowers 3 to 2, which flushes only once a second.
-  const std::string safe = version.find("MariaDB") == std::string::npos ? "1" : "3";
+  const std::string safe = !version.contains("MariaDB") ? "1" : "3";
   if (flush == safe) return "";
   return fmt::format(
       "set innodb_flush_log_at_trx_commit={}, or a power cut can lose acknowledged changes", safe);

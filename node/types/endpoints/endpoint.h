@@ -70,9 +70,7 @@ struct Operation {
   constexpr bool OnlyLooks() const { return method == kGet && access != Access::kControl; }
 
   /// A {ref} may be a name, so such a call is always scoped.
-  constexpr bool TakesNamespace() const {
-    return is_scoped || path.find("{ref}") != std::string_view::npos;
-  }
+  constexpr bool TakesNamespace() const { return is_scoped || path.contains("{ref}"); }
 };
 
 /// A GET may also have the fields of its Request in the query. The Answer void is null in JSON.

@@ -20,7 +20,7 @@ from support.mock_provider import CLIENT_ID, Certificate
 
 CLIENT_SECRET = "a-secret_of.the~client+/="  # oidc-provider wants it encoded, and glewlwyd does not.
 PASSWORD = "the user's password"
-OIDC_PROVIDER = "oidc-provider@9.5.1"
+OIDC_PROVIDER = "oidc-provider@9.17.0"
 
 
 def free_port(address: str) -> int:

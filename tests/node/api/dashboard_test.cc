@@ -39,8 +39,8 @@ TEST_CASE("Dashboard: every file has its type, and headers that restrict the bro
     CHECK(file->body == text);
     const std::string policy = HeaderOf(*file, "Content-Security-Policy");
     CHECK(policy.starts_with("default-src 'none'; script-src 'self';"));
-    CHECK(policy.find("unsafe") == std::string::npos);
-    CHECK(policy.find("http") == std::string::npos);
+    CHECK(!policy.contains("unsafe"));
+    CHECK(!policy.contains("http"));
     CHECK(HeaderOf(*file, "X-Content-Type-Options") == "nosniff");
     CHECK(HeaderOf(*file, "Referrer-Policy") == "no-referrer");
   }

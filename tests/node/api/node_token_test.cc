@@ -64,18 +64,18 @@ TEST_CASE("NodeTokens: a token is only valid for one request") {
   const http::Request good = PassedOn(Tokens("a"));
   http::Request other = good;
   other.method = "DELETE";
-  CHECK(Refusal(b, other).find("not issued by this cluster for this request") != std::string::npos);
+  CHECK(Refusal(b, other).contains("not issued by this cluster for this request"));
   other = good;
   other.target = "/instances/web2/consoledata?x=1";
-  CHECK(Refusal(b, other).find("not issued by this cluster for this request") != std::string::npos);
+  CHECK(Refusal(b, other).contains("not issued by this cluster for this request"));
   other = good;
   other.body = R"({"length": 99})";
-  CHECK(Refusal(b, other).find("not issued by this cluster for this request") != std::string::npos);
+  CHECK(Refusal(b, other).contains("not issued by this cluster for this request"));
   // Moving a byte from one part to the next also makes another request.
   other = good;
   other.target += '{';
   other.body.erase(0, 1);
-  CHECK(Refusal(b, other).find("not issued by this cluster for this request") != std::string::npos);
+  CHECK(Refusal(b, other).contains("not issued by this cluster for this request"));
   CHECK(Refusal(b, good) == "let in");
 }
 
@@ -83,13 +83,13 @@ TEST_CASE("NodeTokens: a token is valid once, for a short time, on one node") {
   NodeTokens b = Tokens("b");
   const http::Request request = PassedOn(Tokens("a"));
   NodeTokens c = Tokens("c");
-  CHECK(Refusal(c, request).find("issued for node b") != std::string::npos);
-  CHECK(Refusal(b, request, kNow + 11s).find("11.0 s old") != std::string::npos);
-  CHECK(Refusal(b, request, kNow - 11s).find("-11.0 s old") != std::string::npos);
+  CHECK(Refusal(c, request).contains("issued for node b"));
+  CHECK(Refusal(b, request, kNow + 11s).contains("11.0 s old"));
+  CHECK(Refusal(b, request, kNow - 11s).contains("-11.0 s old"));
   // Even if it comes as early as possible, it is remembered until it has expired.
   CHECK(Refusal(b, request, kNow - 10s) == "let in");
   for (const auto later : {-10s, 0s, 10s}) {
-    CHECK(Refusal(b, request, kNow + later).find("already used") != std::string::npos);
+    CHECK(Refusal(b, request, kNow + later).contains("already used"));
   }
   CHECK(Refusal(b, PassedOn(Tokens("a"))) == "let in");
 }
@@ -100,8 +100,7 @@ TEST_CASE("NodeTokens: during a rotation, exactly the keys of the ring are valid
   NodeTokens promoted = Tokens("b", {Key(2), Key(1)});
   CHECK(Refusal(promoted, PassedOn(Tokens("a", {Key(1), Key(2)}))) == "let in");
   CHECK(Refusal(added, PassedOn(Tokens("a", {Key(2), Key(1)}))) == "let in");
-  CHECK(Refusal(old_ring, PassedOn(Tokens("a", {Key(2)}))).find("not issued by this cluster") !=
-        std::string::npos);
+  CHECK(Refusal(old_ring, PassedOn(Tokens("a", {Key(2)}))).contains("not issued by this cluster"));
 }
 
 TEST_CASE("NodeTokens: malformed tokens are refused") {

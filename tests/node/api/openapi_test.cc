@@ -54,7 +54,7 @@ std::string WrongBy(const json& document, const json& schema, const json& value)
   const std::string is = value.is_number_integer() ? "integer" : value.type_name();
   if (is != type && !(type == "number" && value.is_number()))
     return value.dump() + " is no " + type;
-  if (schema.contains("enum") && std::ranges::count(schema["enum"], value) == 0) {
+  if (schema.contains("enum") && !std::ranges::contains(schema["enum"], value)) {
     return value.dump() + " is none of " + schema["enum"].dump();
   }
   for (const auto& [key, part] : value.items()) {

@@ -30,9 +30,7 @@ struct Share {
   std::string path = "/tmp/sf-share.XXXXXX";
 };
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool Has(const std::string& text, const std::string& part) { return text.contains(part); }
 
 }  // namespace
 

@@ -64,13 +64,13 @@ TEST_CASE("Router: the labels of metrics only have values from the route table")
   const std::string text = test.metrics.Text();
   const auto has = [&](const std::string& labels, int count) {
     const std::string line = "shakenfist_api_requests_total{" + labels + "} ";
-    return text.find(line + std::to_string(count) + "\n") != std::string::npos;
+    return text.contains(line + std::to_string(count) + "\n");
   };
   CHECK(has(R"(method="GET",route="/things/{name}",status="200")", 100));
   CHECK(has(R"(method="POST",route="/things/{name}",status="401")", 100));
   CHECK(has(R"(method="other",route="/things/{name}",status="405")", 100));
-  CHECK(text.find("METHOD") == std::string::npos);
-  CHECK(text.find("/99") == std::string::npos);
+  CHECK(!text.contains("METHOD"));
+  CHECK(!text.contains("/99"));
   CHECK(text.size() < before + 20'000);
 }
 

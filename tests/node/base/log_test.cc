@@ -13,7 +13,7 @@ TEST_CASE("log: no text can forge a line, neither as text nor as JSON") {
   CHECK(log::ToLine(evil, log::Format::kText) ==
         "image refused name=\"a\"\\x0a\\x1b[31m\\x7f \xff ü");
   const std::string line = log::ToLine(evil, log::Format::kJson);
-  CHECK(line.find('\n') == std::string::npos);
+  CHECK(!line.contains('\n'));
   const auto fields = nlohmann::json::parse("{" + line);
   CHECK(fields["message"] == "image refused name=\"a\"\n\x1b[31m\x7f \uFFFD ü");
   CHECK_FALSE(fields.contains("request"));

@@ -9,7 +9,7 @@ namespace {
 using namespace std::chrono_literals;
 
 bool Has(const Metrics& metrics, const std::string& line) {
-  return ("\n" + metrics.Text()).find("\n" + line + "\n") != std::string::npos;
+  return ("\n" + metrics.Text()).contains("\n" + line + "\n");
 }
 
 }  // namespace

@@ -43,8 +43,8 @@ TEST_CASE("Completion: does not offer names that a shell could execute") {
 }
 
 TEST_CASE("Completion: there are scripts for bash and zsh") {
-  CHECK(CompletionScript("bash")->find("complete -o default -F _sf sf") != std::string::npos);
-  CHECK(CompletionScript("zsh")->find("compdef _sf sf") != std::string::npos);
+  CHECK(CompletionScript("bash")->contains("complete -o default -F _sf sf"));
+  CHECK(CompletionScript("zsh")->contains("compdef _sf sf"));
   CHECK_FALSE(CompletionScript("fish"));
 }
 

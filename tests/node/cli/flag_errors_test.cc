@@ -11,8 +11,8 @@ namespace sf::cli {
 namespace {
 
 std::string ErrorOfCreate(std::string_view noun, const Arguments& given,
-                          const tl::unexpected<Error>& failure) {
-  return InTermsOfFlags(*FindVerb(*FindNoun(noun), "create"), given, failure.value()).message;
+                          const std::unexpected<Error>& failure) {
+  return InTermsOfFlags(*FindVerb(*FindNoun(noun), "create"), given, failure.error()).message;
 }
 
 TEST_CASE("FlagErrors: an error about a field names the flags that the user typed") {
@@ -42,9 +42,9 @@ TEST_CASE("FlagErrors: the hints do not depend on the wording") {
   CHECK(ErrorOfCreate("instance", {{"secure-boot", {}}},
                       WrongPair("secure_boot", "needs", "uefi")) == "--secure-boot needs --uefi");
   CHECK(ErrorOfCreate("network", {},
-                      tl::unexpected(Error{.message = "range is required",
-                                           .field = "range",
-                                           .field_missing = true})) == "--range is required");
+                      std::unexpected(Error{.message = "range is required",
+                                            .field = "range",
+                                            .field_missing = true})) == "--range is required");
   const test::TestDirectory folder;
   std::ofstream(folder / "disk") << "image";
   CHECK_THAT(

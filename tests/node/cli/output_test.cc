@@ -148,7 +148,7 @@ TEST_CASE("Output: no character of a user's text steers the terminal") {
         "Name:  a 2J b é\n");
   terminal.kind = Style::kJson;
   const std::string shown = Render(Json(), terminal, object.dump());
-  CHECK(shown.find(R"(a\u009b2J\u202eb\u2066é)") != std::string::npos);
+  CHECK(shown.contains(R"(a\u009b2J\u202eb\u2066é)"));
   CHECK(json::parse(shown) == object);
 }
 

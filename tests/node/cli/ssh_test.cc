@@ -29,7 +29,7 @@ TEST_CASE("ForAnyShell: a variable with every byte arrives, and the login shell 
   CHECK(OutputOf({"sh", "-c", command}) == value);
   CHECK(std::ranges::count(command, '\'') == 2);
   CHECK(command.find_first_of("!\n") == std::string::npos);
-  CHECK(command.find("\\\\") == std::string::npos);
+  CHECK(!command.contains("\\\\"));
 }
 
 TEST_CASE("CommandToAddKeys: a shell adds them as they are") {
@@ -99,7 +99,7 @@ TEST_CASE("ReadVariables: a file as people save it") {
   CHECK(read("PATH \n").value().at("PATH") == std::getenv("PATH"));
   const std::string refusal = read("A=1\nTOKEN: secret\n").error().message;
   CHECK(refusal.starts_with("line 2 of "));
-  CHECK(refusal.find("secret") == std::string::npos);
+  CHECK(!refusal.contains("secret"));
 }
 
 }  // namespace

@@ -69,8 +69,8 @@ TEST_CASE("ParseYaml: depth and the bytes of aliases are limited") {
 
 TEST_CASE("Document: a mistake in a merged field is shown where the field stands") {
   const Document file = ParseYaml("f", "a: &a\n  size: x\nb:\n  - <<: *a\n").value();
-  CHECK(file.Mistake(Document::Pointer("/b/0/size"), "bad").value().message == "f:2:3: bad");
-  CHECK(file.Mistake(Document::Pointer("/b/0/other"), "bad").value().message == "f:4:5: bad");
+  CHECK(file.Mistake(Document::Pointer("/b/0/size"), "bad").error().message == "f:2:3: bad");
+  CHECK(file.Mistake(Document::Pointer("/b/0/other"), "bad").error().message == "f:4:5: bad");
 }
 
 TEST_CASE("ToYaml: every text comes back as it was") {

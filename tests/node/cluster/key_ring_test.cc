@@ -27,7 +27,7 @@ TEST_CASE("KeyRing: invalid text is refused, and not quoted") {
                                   std::string(64, 'g'), kA + "," + kA + "," + kA + "," + kA}) {
     const auto ring = ParseKeyRing(text);
     REQUIRE_FALSE(ring);
-    CHECK(ring.error().message.find("aaaa") == std::string::npos);
+    CHECK(!ring.error().message.contains("aaaa"));
   }
 }
 
@@ -39,7 +39,7 @@ TEST_CASE("KeyRing: a key file that others can read is refused, with advice") {
   ::chmod(path.c_str(), 0640);
   const auto open = ReadKeyFile(path);
   REQUIRE_FALSE(open);
-  CHECK(open.error().message.find("chmod 600") != std::string::npos);
+  CHECK(open.error().message.contains("chmod 600"));
   ::unlink(path.c_str());
   CHECK_FALSE(ReadKeyFile(path));
 }
@@ -52,7 +52,7 @@ TEST_CASE("KeyRing: each step of a rotation can decrypt the packets of its neigh
   CHECK(rings.back() == KeyRing{fresh});
   rings.insert(rings.begin(), start);
   const auto opens = [](const KeyRing& ring, const gossip::Seal::Key& key) {
-    return std::find(ring.begin(), ring.end(), key) != ring.end();
+    return std::ranges::contains(ring, key);
   };
   for (std::size_t i = 1; i < rings.size(); ++i) {
     CHECK(rings[i].size() <= kMaxKeys);

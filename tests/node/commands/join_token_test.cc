@@ -30,7 +30,7 @@ TEST_CASE("JoinToken: an incomplete token is refused, and not quoted") {
   CAPTURE(text);
   const auto read = ParseJoinToken(text);
   REQUIRE_FALSE(read);
-  CHECK(read.error().message.find(kSecret) == std::string::npos);
+  CHECK(!read.error().message.contains(kSecret));
 }
 
 }  // namespace

@@ -43,11 +43,11 @@ TEST_CASE("Members: a silent node is shown with its witnesses, their evidence an
 
   const std::string table = ToMembersTable({self, silent}, 1005.5);
   CAPTURE(table);
-  CHECK(table.find("n1 *") != std::string::npos);
-  CHECK(table.find("512/4096") != std::string::npos);
-  CHECK(table.find("0.25 ms") != std::string::npos);
-  CHECK(table.find("unreachable     5s") != std::string::npos);
-  CHECK(table.find("n1 found it silent: UDP, helpers and TCP had no answer") != std::string::npos);
+  CHECK(table.contains("n1 *"));
+  CHECK(table.contains("512/4096"));
+  CHECK(table.contains("0.25 ms"));
+  CHECK(table.contains("unreachable     5s"));
+  CHECK(table.contains("n1 found it silent: UDP, helpers and TCP had no answer"));
 }
 
 TEST_CASE("Members: without a node that runs here, the error says what to do") {

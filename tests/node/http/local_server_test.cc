@@ -130,7 +130,7 @@ TEST_CASE("LocalServer: only the handler applies Range", "[http]") {
 TEST_CASE("LocalServer: an error before the first byte of a download is the answer", "[http]") {
   const auto answer = LocallyServed().Ask("GET", "/busy");
   CHECK(answer.head.status == 503);
-  CHECK(answer.body.find("too many downloads") != std::string::npos);
+  CHECK(answer.body.contains("too many downloads"));
 }
 
 TEST_CASE("LocalServer: its end stops a download", "[http]") {
@@ -147,7 +147,7 @@ TEST_CASE("LocalServer: its end stops a download", "[http]") {
       },
       [](std::string_view) { return Result<void>(); });
   REQUIRE(!done);
-  CHECK(done.error().message.find("before the response was complete") != std::string::npos);
+  CHECK(done.error().message.contains("before the response was complete"));
 }
 
 // A library that was built for select() answers 500 here.

@@ -16,7 +16,7 @@ struct RawAnswer {
   std::string head;
   std::string body;
 
-  bool Closes() const { return head.find("\r\nConnection: close\r\n") != std::string::npos; }
+  bool Closes() const { return head.contains("\r\nConnection: close\r\n"); }
   std::string Header(std::string_view name) const;
 };
 

@@ -293,7 +293,7 @@ TEST_CASE("HttpServer: an exception in the handler is a 500, and the connection 
   const auto answer = client.Read();
   CHECK(answer.status == 500);
   CHECK(nlohmann::json::parse(answer.body)["status"] == 500);
-  CHECK(answer.body.find("library") == std::string::npos);
+  CHECK(!answer.body.contains("library"));
   CHECK(client.Read().body == R"({"error":"no","reason":"conflict","status":409})");
   CHECK(client.Read().status == 200);
 }

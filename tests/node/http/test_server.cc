@@ -46,7 +46,7 @@ Options TestOptions() {
   options.idle = options.limits.request = options.limits.write = test::kNoTimeout;
   options.limits.piece = options.limits.linger = test::kNoTimeout;
   options.limits.streams_body = [](const Request& head) {
-    return head.method == "POST" && head.path.find("/upload/") != std::string::npos;
+    return head.method == "POST" && head.path.contains("/upload/");
   };
   options.tls = EachTransport::tls();
   return options;

@@ -59,8 +59,7 @@ TEST_CASE("TLS: only a client that knows the authority trusts the server") {
              Contains("its certificate is not trusted here"));
   CHECK_THAT(Ask(served, {.authorities = Authority().certificate}, "localhost").error().message,
              Contains("localhost"));
-  CHECK(Ask(served, {.authorities = "nonsense"}).error().message.find("CA certificates") !=
-        std::string::npos);
+  CHECK(Ask(served, {.authorities = "nonsense"}).error().message.contains("CA certificates"));
 }
 
 TEST_CASE("TLS: the error for an untrusted proxy does not quote its name") {
@@ -188,7 +187,7 @@ TEST_CASE("TLS: the error for an invalid certificate or key names it, and the ol
     const auto used = tls.Use({"chain.pem", chain}, {"key.pem", key});
     REQUIRE_FALSE(used);
     CHECK(used.error().code == Code::kInvalid);
-    CHECK(used.error().message.find("PRIVATE") == std::string::npos);
+    CHECK(!used.error().message.contains("PRIVATE"));
     return used.error().message;
   };
   CHECK_THAT(refusal("", good.key), Contains("chain.pem contains no PEM certificate"));

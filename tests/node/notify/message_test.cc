@@ -18,7 +18,7 @@ TEST_CASE("Defanged: leaves no mention, link, markup or second line") {
   CHECK(Defanged("`@all <!channel>\r\nBcc: x\xff") == "'(at)all (!channel)  Bcc: x ");
   CHECK(Defanged("https://a.example/b or www.a.example") ==
         "https[:]//a[.]example/b or www[.]a[.]example");
-  CHECK(Defanged("http://a/b?signature=secret").find("secret") == std::string::npos);
+  CHECK(!Defanged("http://a/b?signature=secret").contains("secret"));
   std::string accents = "x";
   for (int i = 0; i < 1000; ++i) accents += "é";
   CHECK(Defanged(accents).size() < 410);

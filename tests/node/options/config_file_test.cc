@@ -28,7 +28,7 @@ TEST_CASE("WithOptions: a value that could be read as a comment is quoted", "[co
 
 TEST_CASE("WithOptions: the default file has a place for each option", "[config]") {
   const std::string text = WithOptions(DefaultFile(), {{"SQL_URL", "mysql://a:b@c/d"}});
-  CHECK(text.find("\nSQL_URL=mysql://a:b@c/d\n") != std::string::npos);
+  CHECK(text.contains("\nSQL_URL=mysql://a:b@c/d\n"));
   CHECK(std::ranges::count(text, '\n') == std::ranges::count(DefaultFile(), '\n'));
   CHECK(WithOptions(text, {{"SQL_URL", ""}}) == DefaultFile());
 }

@@ -189,10 +189,9 @@ TEST_CASE("Config: help names every option with its variable and default", "[con
   const auto read = Parse({"--help"}, {{"SHAKENFIST_NONSENSE", ""}}, {});
   REQUIRE(read);
   for (const ConfigGroup& group : ConfigGroups()) {
-    CHECK(read->help.find("\n" + std::string(group.title) + ":\n") != std::string::npos);
+    CHECK(read->help.contains("\n" + std::string(group.title) + ":\n"));
     for (const ConfigOption& option : group.options) {
-      CHECK(read->help.find("SHAKENFIST_" + std::string(option.name) + "; default:") !=
-            std::string::npos);
+      CHECK(read->help.contains("SHAKENFIST_" + std::string(option.name) + "; default:"));
     }
   }
   CHECK_THAT(read->help, Catch::Matchers::Contains("\nInternal:\n  probe-kvm "));
@@ -247,10 +246,10 @@ TEST_CASE("Config: a secret is refused as an argument, but can be in a file", "[
 TEST_CASE("Config: the settings in force are printed with their origin and no secret", "[config]") {
   const auto read = Read({"config", "--sql-url", Url()}, {{"SHAKENFIST_ZONE", "z"}});
   REQUIRE(read);
-  CHECK(read->description.find("mysql://sf:***@db:3306/sf") != std::string::npos);
-  CHECK(read->description.find("SECRET") == std::string::npos);
-  CHECK(read->description.find("SHAKENFIST_ZONE\n") != std::string::npos);
-  CHECK(read->description.find(" default\n") != std::string::npos);
+  CHECK(read->description.contains("mysql://sf:***@db:3306/sf"));
+  CHECK(!read->description.contains("SECRET"));
+  CHECK(read->description.contains("SHAKENFIST_ZONE\n"));
+  CHECK(read->description.contains(" default\n"));
 }
 
 TEST_CASE("Config: the initial file has every option with its default", "[config]") {
@@ -400,7 +399,7 @@ TEST_CASE("Config: a value out of range is an error that names where it came fro
   const std::string error = ErrorOf({"run", "--sql-url", Url(), bad.flag + "=" + bad.value});
   CAPTURE(bad.flag, bad.value, error);
   CHECK(error.starts_with(bad.flag + ": "));
-  CHECK(error.find(bad.reason) != std::string::npos);
+  CHECK(error.contains(bad.reason));
 }
 
 TEST_CASE("Config: the options for networks and their guests have defaults", "[config]") {
@@ -425,9 +424,8 @@ TEST_CASE("Config: the options for networks and their guests have defaults", "[c
 }
 
 TEST_CASE("Config: an error names a missing option and how to set it", "[config]") {
-  CHECK(ErrorOf({"run"}).find(
-            "Set it with --sql-url, SHAKENFIST_SQL_URL or in the configuration file") !=
-        std::string::npos);
+  CHECK(ErrorOf({"run"}).contains(
+      "Set it with --sql-url, SHAKENFIST_SQL_URL or in the configuration file"));
   HostFacts nowhere = Host();
   nowhere.address.clear();
   // The daemon waits for it.
@@ -478,7 +476,7 @@ TEST_CASE("Config: options that contradict each other are an error", "[config]")
 TEST_CASE("Config: no error repeats a password", "[config]") {
   const auto check = [](const std::string& error) {
     CHECK(error != "no error");
-    CHECK(error.find("SECRET") == std::string::npos);
+    CHECK(!error.contains("SECRET"));
   };
   const std::string broken = "mysql://sf:SECRET@h:x/sf";
   check(ErrorOf({"run", "--sql-url", broken}));
@@ -524,7 +522,7 @@ TEST_CASE("Config: who joins gets each option that must be the same on all nodes
     for (const ConfigOption& option : group.options) {
       std::string help(option.help);
       std::ranges::replace(help, '\n', ' ');
-      if (help.find("must be the same on all nodes") == std::string::npos) continue;
+      if (!help.contains("must be the same on all nodes")) continue;
       INFO(option.name);
       CHECK(shared.contains(std::string(option.name)));
     }

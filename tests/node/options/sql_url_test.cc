@@ -52,7 +52,7 @@ TEST_CASE("SqlUrl: an invalid URL is refused, and not quoted", "[config]") {
   const auto url = ParseSqlUrl(text);
   REQUIRE_FALSE(url);
   CHECK(url.error().code == Code::kInvalid);
-  CHECK(url.error().message.find("SECRET") == std::string::npos);
+  CHECK(!url.error().message.contains("SECRET"));
 }
 
 }  // namespace sf

@@ -33,7 +33,7 @@ struct Peers {
          const Peer& peer = peers.at(node);
          receivers = peer.receivers;
          TRY(sink(peer.bytes));
-         if (peer.error) return tl::unexpected(*peer.error);
+         if (peer.error) return std::unexpected(*peer.error);
          return {};
        }},
       arriving,
@@ -47,9 +47,7 @@ struct Peers {
     }
     return copier.Copy(BlobId("b"), holders, directory / "copy", {}, {});
   }
-  bool Says(const std::string& line) const {
-    return metrics.Text().find(line) != std::string::npos;
-  }
+  bool Says(const std::string& line) const { return metrics.Text().contains(line); }
 };
 
 const NodeId n1("n1"), n2("n2"), n3("n3");

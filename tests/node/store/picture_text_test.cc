@@ -156,7 +156,7 @@ TEST_CASE("Picture: heartbeats and use alone do not append the nodes") {
   const auto read_back = [&] {
     return ParsePicture(ToText(first) + ChangesToText(first, second)).value().nodes.at(0);
   };
-  CHECK(ChangesToText(first, second).find("\"nodes\"") == std::string::npos);
+  CHECK(!ChangesToText(first, second).contains("\"nodes\""));
   CHECK(read_back().used.cpus == first.nodes[0].used.cpus + 3);
   SECTION("but silence does") {
     second.nodes[0].silent_for = kMaxNodeSilence + 1;

@@ -79,12 +79,12 @@ TEST_CASE("InLongForm: an image gives the size, the spare disk and the network")
 TEST_CASE("InTermsOf: an error names the disk as the short form has it") {
   const json request = {{"image", "x:1"}};
   const Error first =
-      InTermsOf(request, Blame("disk[0].base", {Code::kNotFound, "not found"}).value());
+      InTermsOf(request, Blame("disk[0].base", {Code::kNotFound, "not found"}).error());
   CHECK(first.field == "image");
   CHECK(first.message == "image: not found");
-  CHECK(InTermsOf(request, WrongField("disk[1].bus", "is odd").value()).message ==
+  CHECK(InTermsOf(request, WrongField("disk[1].bus", "is odd").error()).message ==
         "disk[0].bus is odd");
-  CHECK(InTermsOf(json::object(), WrongField("disk[1].bus", "is odd").value()).field ==
+  CHECK(InTermsOf(json::object(), WrongField("disk[1].bus", "is odd").error()).field ==
         "disk[1].bus");
 }
 

@@ -14,9 +14,9 @@ TEST_CASE("ErrorBody: each 404 has the words that the original's Go client looks
 }
 
 TEST_CASE("ErrorBody: a missing field and a second field are named") {
-  CHECK(ErrorBody(400, MissingField("name").value())["field_missing"] == true);
-  CHECK(ErrorBody(400, WrongPair("a", "requires", "b").value())["other_field"] == "b");
-  CHECK(ErrorBody(400, WrongField("a", "is wrong").value()).size() == 4);
+  CHECK(ErrorBody(400, MissingField("name").error())["field_missing"] == true);
+  CHECK(ErrorBody(400, WrongPair("a", "requires", "b").error())["other_field"] == "b");
+  CHECK(ErrorBody(400, WrongField("a", "is wrong").error()).size() == 4);
 }
 
 }  // namespace
