@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 4.4)
 set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "As Debian builds its packages")
-project(shakenfist VERSION 0.7.0 LANGUAGES CXX
+project(shakenfist VERSION 0.8.0 LANGUAGES CXX
         DESCRIPTION "A deliberately minimal cloud: one daemon, libvirt, VXLAN and MySQL")
 include(node/package/version.cmake)
 include(node/package/compiler.cmake)
@@ -77,6 +77,10 @@ target_compile_options(sf_options INTERFACE -pthread -Wall -Wextra -Wpedantic -W
 # Parsers compare characters as signed numbers. On arm64, char has no sign by default.
 target_compile_options(sf_options INTERFACE -fsigned-char)
 target_compile_options(sf_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>) # TRY uses __COUNTER__.
+# clang 22 rejects the code with which fmt 10 checks a format at compile time. GCC still does that check.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND fmt_VERSION_MAJOR EQUAL 10)
+  target_compile_definitions(sf_options INTERFACE FMT_CONSTEVAL=)
+endif()
 
 # Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
 # them, so a compiler cache would find nothing in another one. These consist of system headers only.

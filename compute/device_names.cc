@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "compute/device_names.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <map>
 
 namespace sf::compute {
 namespace {
@@ -18,6 +20,10 @@ std::string_view Prefix(Bus bus) {
     case Bus::kUsb: return "sd";
   }
   return "";
+}
+
+std::string NameOn(Bus bus, int letter) {
+  return fmt::format("{}{}", Prefix(bus), static_cast<char>('a' + letter));
 }
 
 /// virtio has no cdrom, so it gets the bus where the firmware and every guest look for one.
@@ -84,15 +90,26 @@ Result<DeviceLayout> AssignDevices(std::span<const DiskRequest> disks, Machine m
                   "at most {} cdroms can use the default bus; specify a bus for the others",
                   kMaxIdeDisks);
     }
-    const auto letter = 'a' + (bus == Bus::kIde ? ide_position++ : static_cast<int>(position));
-    layout.disks.push_back(
-        {fmt::format("{}{}", Prefix(bus), static_cast<char>(letter)), bus, request.type});
+    const int letter = bus == Bus::kIde ? ide_position++ : static_cast<int>(position);
+    layout.disks.push_back({NameOn(bus, letter), bus, request.type});
     ++position;
   }
   if (config_drive) {
     const Bus bus = disks.empty() ? Bus::kVirtio : disks.front().bus;
-    layout.config_drive = Device{fmt::format("{}b", Prefix(bus)), bus, ConfigDriveType(bus)};
+    layout.config_drive = Device{NameOn(bus, 1), bus, ConfigDriveType(bus)};
   }
+  return layout;
+}
+
+DeviceLayout WithGuestNames(DeviceLayout layout) {
+  if (!std::ranges::contains(layout.disks, DiskType::kCdrom, &Device::type)) return layout;
+  std::vector<Device*> devices;
+  for (Device& disk : layout.disks) devices.push_back(&disk);
+  if (layout.config_drive) devices.insert(devices.begin() + 1, &*layout.config_drive);
+  std::ranges::stable_sort(devices, {}, &Device::type);
+  std::map<std::string_view, int> taken;  // letters, by prefix
+  for (Device* const device : devices)
+    device->name = NameOn(device->bus, taken[Prefix(device->bus)]++);
   return layout;
 }
 

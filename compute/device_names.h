@@ -49,4 +49,9 @@ struct DeviceLayout {
 Result<DeviceLayout> AssignDevices(std::span<const DiskRequest> disks, Machine machine,
                                    bool config_drive);
 
+/// Returns `layout` with the names that Linux gives its disks, if it has a CD: those count only the
+/// disks with the same prefix, and the CDs get the letters after them. The order of the disks
+/// stays, so the guest notices nothing.
+DeviceLayout WithGuestNames(DeviceLayout layout);
+
 }  // namespace sf::compute

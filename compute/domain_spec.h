@@ -51,7 +51,8 @@ struct Endpoint {
 /// domain starts, except logs, sockets and nvram.
 struct DomainSpec {
   InstanceId id;
-  std::string title;  ///< the instance's name
+  InstanceId machine_id;  ///< The guest reads this UUID from its firmware; empty: `id`.
+  std::string title;      ///< the instance's name
   std::string cluster_id;
   Architecture architecture = Architecture::kAmd64;
   VirtType virt_type = VirtType::kQemu;
@@ -71,10 +72,11 @@ struct DomainSpec {
   std::string video_model{kUsualVideo};
   int video_memory_kib = 16384;
   std::vector<SideChannel> side_channels;
-  bool new_devices = false;  ///< a tablet and a balloon
-  bool hyperv = false;       ///< Hyper-V's enlightenments, under KVM
-  bool windows = false;      ///< a TPM, and a tablet that needs no driver
-  bool skips_dad = false;    ///< asks the guest to skip IPv6's duplicate address detection
+  bool new_devices = false;           ///< a tablet and a balloon
+  bool hyperv = false;                ///< Hyper-V's enlightenments, under KVM
+  bool windows = false;               ///< a TPM, and a tablet that needs no driver
+  bool skips_dad = false;             ///< asks the guest to skip IPv6's duplicate address detection
+  bool nested_virtualization = true;  ///< the guest gets it if the host offers it
   std::vector<PciDevice> pci_devices;
   int iops = 0;  ///< limit for all disks together; 0: none
 };

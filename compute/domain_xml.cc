@@ -150,6 +150,26 @@ std::string WithLimit(std::string xml, int iops) {
   return domain.Text();
 }
 
+/// This is not in domain.xml either. On arm64, QEMU offers nested virtualization only on request.
+std::string WithoutNestedVirtualization(std::string xml) {
+  XmlDocument domain(std::move(xml));
+  for (const char* const feature : {"vmx", "svm"}) {
+    domain.Remove(fmt::format("/domain/cpu/feature[@name='{}']", feature));
+    domain.Append("/domain/cpu", fmt::format("<feature policy='disable' name='{}'/>", feature));
+  }
+  return domain.Text();
+}
+
+/// libvirt 9 can only show a guest the UUID of its domain. QEMU takes the last one.
+std::string WithMachineId(std::string xml, const InstanceId& machine_id) {
+  XmlDocument domain(std::move(xml));
+  domain.Append("/domain",
+                fmt::format("<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>"
+                            "<arg value='-uuid'/><arg value='{}'/></commandline>",
+                            machine_id));
+  return domain.Text();
+}
+
 std::string PathOfNic(const std::string& mac) {
   return fmt::format("/domain/devices/interface[mac/@address='{}']", mac);
 }
@@ -210,6 +230,13 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
   };
   std::string xml = TRY(templates.Render("domain.xml", values));
   TRY(CheckHasSections(spec, xml));
+  // An emulated guest does not reach the host's KVM, and without svm it sees a socket for each
+  // core.
+  if (!spec.nested_virtualization && spec.architecture == Architecture::kAmd64 &&
+      spec.virt_type == VirtType::kKvm)
+    xml = WithoutNestedVirtualization(std::move(xml));
+  if (!spec.machine_id.empty() && spec.machine_id != spec.id)
+    xml = WithMachineId(std::move(xml), spec.machine_id);
   return WithLimit(std::move(xml), spec.iops);
 }
 

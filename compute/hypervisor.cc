@@ -53,11 +53,14 @@ Result<StartTimes> DefineAndCreate(virConnectPtr connection, const InstanceId& i
   return StartTimes{.define = defined - begun, .create = steady_clock::now() - defined};
 }
 
-/// For text that libvirt has allocated.
-struct TextRelease {
-  void operator()(char* text) const { std::free(text); }
-};
-using TextHandle = std::unique_ptr<char, TextRelease>;
+/// Makes libvirt forget a domain that is off, and with it a stale job. All its files stay.
+Result<void> UndefineKeepingFiles(virDomainPtr domain, const InstanceId& id) {
+  constexpr unsigned kFlags = VIR_DOMAIN_UNDEFINE_KEEP_NVRAM | VIR_DOMAIN_UNDEFINE_KEEP_TPM |
+                              VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
+  log::Warn("ending a stale job of libvirt instance={}", id);
+  if (virDomainUndefineFlags(domain, kFlags) == 0) return {};
+  return LibvirtFailure("instance {} could not be undefined", id);
+}
 
 /// The reason that libvirt stores with the state tells who has switched a domain off.
 DomainState ToState(int state, int reason) {
@@ -74,10 +77,11 @@ DomainState ToState(int state, int reason) {
 }
 
 Result<DomainState> StateOf(virDomainPtr domain) {
+  const char* const name = virDomainGetName(domain);
   int state = 0;
   int reason = 0;
   if (virDomainGetState(domain, &state, &reason, 0) < 0) {
-    return LibvirtFailure("state of domain {}", virDomainGetName(domain));
+    return LibvirtFailure("state of domain {}", name);
   }
   return ToState(state, reason);
 }
@@ -219,6 +223,8 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
       if (!IsOff(TRY(StateOf(present->get())))) return StartTimes{};
       const TextHandle before(virDomainGetXMLDesc(present->get(), VIR_DOMAIN_XML_INACTIVE));
       if (before) text = WithNicsAsIn(std::move(text), before.get());
+      if (before && std::string_view(before.get()).contains(kStaleJobUri))
+        TRY(UndefineKeepingFiles(present->get(), id));
     } else if (present.error().code != Code::kNotFound) {
       return std::unexpected(present.error());
     }
@@ -229,6 +235,11 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     auto started = DefineAndCreate(connection, id, text);
     // Further attempts are part of this call, because on a slow host nobody waits for the first
     // one's error.
+    // A stale job has no mark if the domain stopped before we noticed. libvirt then waits for it.
+    if (!started && started.error().code == Code::kTimeout) {
+      TRY(UndefineKeepingFiles(TRY(link->Find(connection, id)).get(), id));
+      started = DefineAndCreate(connection, id, text);
+    }
     // A host without the cgroup cpu refuses shares. Only the code tells: libvirtd translates texts.
     if (!started && started.error().code == Code::kInvalid && CpuSharesIn(text) > 0) {
       log::Warn("trying without CPU shares instance={} error={}", id, started.error().message);
@@ -254,6 +265,14 @@ Result<void> Hypervisor::Define(const InstanceId& id, const std::string& xml) {
   });
   if (!defined) on_start_(false);
   return defined;
+}
+
+Result<std::string> Hypervisor::Describe(const InstanceId& id) {
+  return link_->CallOnDomain(id, [id](virDomainPtr domain) -> Result<std::string> {
+    const TextHandle xml(virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE));
+    if (!xml) return LibvirtFailure("description of instance {}", id);
+    return xml.get();
+  });
 }
 
 Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {

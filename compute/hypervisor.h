@@ -85,6 +85,9 @@ class Hypervisor {
   Result<StartTimes> Start(const InstanceId& id, const std::string& xml);
   /// Defines the domain, and leaves it off.
   Result<void> Define(const InstanceId& id, const std::string& xml);
+  /// Returns libvirt's text for the next start of the domain, with the addresses of its devices.
+  Result<std::string> Describe(const InstanceId& id);
+
   /// Stops and undefines the domain. Nothing remains in libvirt. Deletes no files except nvram.
   Result<void> Remove(const InstanceId& id, bool keep_nvram = false);
 
@@ -121,19 +124,17 @@ class Hypervisor {
   /// CheckpointXml(), is of the same moment, and remains even if the copy fails.
   Result<void> BeginCopy(const InstanceId& id, const std::string& xml,
                          const std::string& checkpoint = "");
-  /// Starts a copy of one disk that has only what the disk has besides the image below it, to which
-  /// the copy refers, too. It is of the moment when FollowCopy() says that it is done.
-  Result<void> BeginThinCopy(const InstanceId& id, const std::string& device,
-                             const std::string& path);
   /// kInternal if the copy has failed: its files are incomplete. kConflict if the domain is off.
   Result<CopyProgress> FollowCopy(const InstanceId& id);
-  /// Also succeeds if there is no copy.
+  /// Also succeeds if there is no copy. The copy may take a moment to end.
   Result<void> AbortCopy(const InstanceId& id);
 
   /// Returns how much a running domain has written or discarded since a checkpoint, by device. It
   /// fails or omits a disk if its bitmap is missing or incomplete, as after a crash.
   Result<std::map<std::string, std::uint64_t>> ChangedBytes(const InstanceId& id,
                                                             const std::string& checkpoint);
+  /// Adds the checkpoint that `xml`, made by CheckpointXml(), describes to a running domain.
+  Result<void> AddCheckpoint(const InstanceId& id, const std::string& xml);
   /// Removes all checkpoints of a running domain, with their bitmaps.
   Result<void> RemoveCheckpoints(const InstanceId& id);
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies disks of running domains: complete ones with libvirt's backup job, thin ones with a mirror
-// that is ended as soon as it has caught up.
+// Copies disks of running domains, with libvirt's backup job.
 #include "compute/hypervisor.h"
 #include "compute/libvirt_link.h"
 #include "compute/xml_document.h"
 #include "node/base/number.h"
-#include "templates/xml_text.h"
 
 namespace sf::compute {
 namespace {
@@ -13,10 +11,10 @@ namespace {
 /// libvirt's figures for a job.
 class JobStatistics {
  public:
-  static Result<JobStatistics> Read(virDomainPtr domain, unsigned flags) {
+  static Result<JobStatistics> Read(virDomainPtr domain, const InstanceId& id, unsigned flags) {
     JobStatistics read;
     if (virDomainGetJobStats(domain, &read.type_, &read.values_, &read.count_, flags) < 0) {
-      return LibvirtFailure("cannot query the copy job of domain {}", virDomainGetName(domain));
+      return LibvirtFailure("cannot query the copy job of instance {}", id);
     }
     return read;
   }
@@ -49,36 +47,23 @@ class JobStatistics {
 
 using CheckpointHandle = std::unique_ptr<virDomainCheckpoint, decltype(&virDomainCheckpointFree)>;
 
-/// A disk that is being mirrored.
-struct Mirror {
-  std::string device;
-  bool ready = false;  ///< the copy has caught up
-};
-
-Result<std::optional<Mirror>> FindMirror(virDomainPtr domain) {
-  const std::unique_ptr<char, decltype(&std::free)> text(virDomainGetXMLDesc(domain, /*flags=*/0),
-                                                         &std::free);
-  if (text == nullptr) return LibvirtFailure("domain {}", virDomainGetName(domain));
-  const XmlDocument xml(text.get());
-  const std::string disk = "/domain/devices/disk[mirror][1]";
-  std::string device = xml.Value(disk + "/target/@dev");
-  if (device.empty()) return std::nullopt;
-  return Mirror{std::move(device), xml.Value(disk + "/mirror/@ready") == "yes"};
-}
-
-Result<void> EndMirror(virDomainPtr domain, const Mirror& mirror) {
-  if (virDomainBlockJobAbort(domain, mirror.device.c_str(), /*flags=*/0) == 0) return {};
-  return LibvirtFailure("cannot stop copying disk {} of domain {}", mirror.device,
-                        virDomainGetName(domain));
-}
-
-Result<CopyProgress> FollowMirror(virDomainPtr domain, const Mirror& mirror) {
-  virDomainBlockJobInfo job = {};
-  if (virDomainGetBlockJobInfo(domain, mirror.device.c_str(), &job, /*flags=*/0) < 0) {
-    return LibvirtFailure("cannot query the copy job of domain {}", virDomainGetName(domain));
-  }
-  if (mirror.ready) TRY(EndMirror(domain, mirror));
-  return CopyProgress{.done = mirror.ready, .bytes = job.cur, .total_bytes = job.end};
+/// If libvirtd dies as it begins a backup, its successor restores the job, but not the backup. No
+/// call ends that job. It blocks all backups and the next start, until the domain is undefined. So
+/// this function marks the domain for Hypervisor::Start().
+Result<JobStatistics> ReadCurrentJob(virDomainPtr domain, const InstanceId& id) {
+  auto job = JobStatistics::Read(domain, id, /*flags=*/0);
+  if (job || job.error().code != Code::kInternal) return job;
+  const TextHandle backup(virDomainBackupGetXMLDesc(domain, /*flags=*/0));
+  if (backup || virGetLastErrorCode() != VIR_ERR_NO_DOMAIN_BACKUP || virDomainIsActive(domain) != 1)
+    return job;
+  // A backup that has ended since the first query looks the same, but leaves no job.
+  if (auto again = JobStatistics::Read(domain, id, /*flags=*/0)) return again;
+  virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, "<stale-job/>", "stale", kStaleJobUri,
+                       VIR_DOMAIN_AFFECT_CONFIG);
+  return Fail(Code::kInternal,
+              "libvirt cannot copy the disks of instance {}, because libvirtd ended as a copy "
+              "began; stop the instance and start it again, as a reboot is not enough",
+              id);
 }
 
 /// Runs `work(domain)`. libvirt gives up after 30 s of waiting for the lock of the domain, when the
@@ -105,8 +90,9 @@ Answer CallForCopy(Hypervisor& hypervisor, LibvirtLink& link, const InstanceId& 
 Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml,
                                    const std::string& checkpoint) {
   return CallForCopy(*this, *link_, id, [id, xml, checkpoint](virDomainPtr domain) -> Result<void> {
+    TRY(ReadCurrentJob(domain, id));  // libvirt would wait for a stale job.
     // Discard the result of an earlier copy.
-    TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
+    TRY(JobStatistics::Read(domain, id, VIR_DOMAIN_JOB_STATS_COMPLETED));
     if (virDomainBackupBegin(domain, xml.c_str(), checkpoint.empty() ? nullptr : checkpoint.c_str(),
                              /*flags=*/0) < 0) {
       return LibvirtFailure("cannot start copying the disks of instance {}", id);
@@ -115,35 +101,16 @@ Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml,
   });
 }
 
-Result<void> Hypervisor::BeginThinCopy(const InstanceId& id, const std::string& device,
-                                       const std::string& path) {
-  const std::string xml = fmt::format(
-      "<disk type='file'><driver type='qcow2'/><source file='{}'/></disk>", EscapeXml(path));
-  return CallForCopy(*this, *link_, id, [id, device, xml](virDomainPtr domain) -> Result<void> {
-    // Discard the result of an earlier copy.
-    TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
-    constexpr unsigned kFlags =
-        VIR_DOMAIN_BLOCK_COPY_SHALLOW | VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB |
-        // Otherwise, a guest that writes a lot would stay ahead of the copy.
-        VIR_DOMAIN_BLOCK_COPY_SYNCHRONOUS_WRITES;
-    if (virDomainBlockCopy(domain, device.c_str(), xml.c_str(), nullptr, 0, kFlags) < 0) {
-      return LibvirtFailure("cannot start copying disk {} of instance {}", device, id);
-    }
-    return {};
-  });
-}
-
 Result<CopyProgress> Hypervisor::FollowCopy(const InstanceId& id) {
   return CallForCopy(*this, *link_, id, [id](virDomainPtr domain) -> Result<CopyProgress> {
-    if (const auto mirror = TRY(FindMirror(domain))) return FollowMirror(domain, *mirror);
-    const JobStatistics now = TRY(JobStatistics::Read(domain, /*flags=*/0));
+    const JobStatistics now = TRY(ReadCurrentJob(domain, id));
     if (now.type() != VIR_DOMAIN_JOB_NONE) {
       return CopyProgress{.done = false,
                           .bytes = now.Number(VIR_DOMAIN_JOB_DISK_PROCESSED),
                           .total_bytes = now.Number(VIR_DOMAIN_JOB_DISK_TOTAL)};
     }
     const JobStatistics ended = TRY(JobStatistics::Read(
-        domain, VIR_DOMAIN_JOB_STATS_COMPLETED | VIR_DOMAIN_JOB_STATS_KEEP_COMPLETED));
+        domain, id, VIR_DOMAIN_JOB_STATS_COMPLETED | VIR_DOMAIN_JOB_STATS_KEEP_COMPLETED));
     if (ended.type() != VIR_DOMAIN_JOB_COMPLETED) {
       const std::string why = ended.Text(VIR_DOMAIN_JOB_ERRMSG);
       return Fail(Code::kInternal, "copying the disks of instance {} failed{}", id,
@@ -156,8 +123,7 @@ Result<CopyProgress> Hypervisor::FollowCopy(const InstanceId& id) {
 
 Result<void> Hypervisor::AbortCopy(const InstanceId& id) {
   const auto aborted = CallForCopy(*this, *link_, id, [id](virDomainPtr domain) -> Result<void> {
-    if (const auto mirror = TRY(FindMirror(domain))) TRY(EndMirror(domain, *mirror));
-    const JobStatistics now = TRY(JobStatistics::Read(domain, /*flags=*/0));
+    const JobStatistics now = TRY(ReadCurrentJob(domain, id));
     if (now.type() == VIR_DOMAIN_JOB_NONE || virDomainAbortJob(domain) == 0) return {};
     return LibvirtFailure("cannot stop copying the disks of instance {}", id);
   });
@@ -178,8 +144,7 @@ Result<std::map<std::string, std::uint64_t>> Hypervisor::ChangedBytes(
     if (!found) return LibvirtFailure("checkpoint {}", checkpoint);
     constexpr unsigned kFlags =
         VIR_DOMAIN_CHECKPOINT_XML_SIZE | VIR_DOMAIN_CHECKPOINT_XML_NO_DOMAIN;
-    const std::unique_ptr<char, decltype(&std::free)> text(
-        virDomainCheckpointGetXMLDesc(found.get(), kFlags), &std::free);
+    const TextHandle text(virDomainCheckpointGetXMLDesc(found.get(), kFlags));
     if (!text) return LibvirtFailure("checkpoint {}", checkpoint);
     const XmlDocument xml(text.get());
     Sizes sizes;
@@ -189,6 +154,15 @@ Result<std::map<std::string, std::uint64_t>> Hypervisor::ChangedBytes(
       if (size) sizes[device] = *size;
     }
     return sizes;
+  });
+}
+
+Result<void> Hypervisor::AddCheckpoint(const InstanceId& id, const std::string& xml) {
+  return CallForCopy(*this, *link_, id, [id, xml](virDomainPtr domain) -> Result<void> {
+    const CheckpointHandle added(virDomainCheckpointCreateXML(domain, xml.c_str(), /*flags=*/0),
+                                 &virDomainCheckpointFree);
+    if (!added) return LibvirtFailure("cannot track the writes of instance {}", id);
+    return {};
   });
 }
 

@@ -21,6 +21,24 @@ double NumberOf(const virTypedParameter& figure) {
 
 void Add(double& sum, double value) { sum = std::isnan(sum) ? value : sum + value; }
 
+/// The name of a disk comes before its figures. "physical" leaves out the holes of the file,
+/// whereas "allocation" is the highest offset that was written.
+std::map<std::string, DiskFill> ToDiskFills(std::span<virTypedParameter> figures) {
+  std::map<std::string, DiskFill> disks;
+  DiskFill* disk = nullptr;
+  for (const virTypedParameter& figure : figures) {
+    const std::string_view name = figure.field;
+    if (!name.starts_with("block.")) continue;
+    if (name.ends_with(".name") && figure.type == VIR_TYPED_PARAM_STRING)
+      disk = &disks[figure.value.s];
+    if (disk == nullptr) continue;
+    if (name.ends_with(".physical")) disk->allocated_bytes = std::llround(NumberOf(figure));
+    if (name.ends_with(".capacity")) disk->capacity_bytes = std::llround(NumberOf(figure));
+  }
+  std::erase_if(disks, [](const auto& one) { return one.second.capacity_bytes == 0; });
+  return disks;
+}
+
 // The names are those of virConnectGetAllDomainStats(): "block.0.rd.bytes" is the first disk's.
 Usage ToUsage(std::span<virTypedParameter> figures) {
   constexpr double kNanosecond = 1e-9;
@@ -45,6 +63,7 @@ Usage ToUsage(std::span<virTypedParameter> figures) {
   if (usable <= size &&
       static_cast<double>(std::time(nullptr)) - reported_at < kOldestReportSeconds)
     usage.guest_memory_bytes = (size - usable) * kKibibyte;
+  usage.disks = ToDiskFills(figures);
   return usage;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <string_view>
 #include <utility>
 
 #include "node/base/id.h"
@@ -21,6 +22,8 @@ class InstanceFiles {
     return folder_ / fmt::format("disk{}.qcow2", position);
   }
   std::filesystem::path config_drive() const { return folder_ / "config.iso"; }
+  /// The config drive that QEMU has open, if config_drive() was replaced since its start.
+  std::filesystem::path open_config_drive() const { return folder_ / "config.open.iso"; }
   std::filesystem::path domain_xml() const { return folder_ / "domain.xml"; }
   std::filesystem::path console_log() const { return folder_ / "console.log"; }
   std::filesystem::path nvram() const { return folder_ / "nvram.fd"; }
@@ -37,6 +40,21 @@ class InstanceFiles {
   }
   std::filesystem::path Channel(const std::string& name) const {
     return folder_ / (name + ".sock");
+  }
+
+  // These belong to restarts.
+
+  /// libvirt's text of the domain that had these disks, until the next one is defined.
+  std::filesystem::path former_domain() const { return folder_ / "former-domain.xml"; }
+  /// The instances that have had these disks, one UUID a line.
+  std::filesystem::path former_uuids() const { return folder_ / "former-uuids"; }
+  /// While it exists, another node may have taken over, so the guest does not start by cached rows.
+  std::filesystem::path move_fence() const { return folder_ / "moving"; }
+
+  /// The files that a move is bringing to this node. No guest has run on them.
+  static constexpr std::string_view kIncomingPrefix = "incoming-";
+  static InstanceFiles Incoming(const std::filesystem::path& instances, const std::string& move) {
+    return {instances, InstanceId(std::string(kIncomingPrefix) + move)};
   }
 
  private:

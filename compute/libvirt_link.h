@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -25,9 +26,14 @@ namespace sf::compute {
 struct LibvirtRelease {
   void operator()(virConnectPtr connection) const { virConnectClose(connection); }
   void operator()(virDomainPtr domain) const { virDomainFree(domain); }
+  void operator()(char* text) const { std::free(text); }
 };
 using ConnectionHandle = std::unique_ptr<virConnect, LibvirtRelease>;
 using DomainHandle = std::unique_ptr<virDomain, LibvirtRelease>;
+using TextHandle = std::unique_ptr<char, LibvirtRelease>;
+
+/// The XML namespace of the mark on a domain whose backup job can never end.
+inline constexpr char kStaleJobUri[] = "urn:shakenfist:stale-job";
 
 /// Another handle of the same connection, which closes with the last handle.
 inline ConnectionHandle Share(const ConnectionHandle& connection) {
@@ -56,6 +62,7 @@ inline Code ToCode(const virError& error) {
 }
 
 /// The last error of this thread after a failed libvirt call. `what` names the failed action.
+/// Almost every function of libvirt resets that error, so the arguments must call none.
 template <class... Args>
 std::unexpected<Error> LibvirtFailure(fmt::format_string<Args...> what, Args&&... args) {
   const virError* error = virGetLastError();

@@ -14,6 +14,7 @@ void FillIn(Usage& now, const Usage& before) {
     if (std::isnan(now.*figure)) now.*figure = before.*figure;
     if (std::isnan(now.*figure)) now.*figure = 0;
   }
+  if (now.disks.empty()) now.disks = before.disks;
 }
 
 /// The growth of a counter per second. A restarted QEMU counts from 0 again.

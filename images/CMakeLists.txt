@@ -3,6 +3,7 @@
 sf_library(sf_images
   archive.cc
   blob_files.cc
+  boot_firmware.cc
   cloud_config.cc
   config_drive.cc
   digest.cc
@@ -14,6 +15,7 @@ sf_library(sf_images
   image_file.cc
   image_index.cc
   image_ref.cc
+  kept_files.cc
   lost_found.cc
   qcow2.cc
   qemu_img.cc
@@ -24,7 +26,8 @@ sf_library(sf_images
   user_data.cc
   integrity.cc
   route.cc
-  scrub.cc)
+  scrub.cc
+  file_stream.cc)
 target_link_libraries(sf_images
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM OpenSSL::Crypto
   PRIVATE sf_templates PkgConfig::ARCHIVE PkgConfig::YAML)

@@ -367,4 +367,20 @@ Result<void> WriteIso(const std::filesystem::path& path, const std::string& volu
   return WriteWhole(path, image, Readable::kByAll, Durability::kOrdinary);
 }
 
+Result<std::string> ReadFromIso(std::string_view image, std::string_view name) {
+  const Archive iso(archive_read_new());
+  SF_CHECK(iso != nullptr && archive_read_support_format_iso9660(iso.get()) == ARCHIVE_OK);
+  archive_entry* entry = nullptr;  // owned by the handle
+  const bool is_open =
+      archive_read_open_memory(iso.get(), image.data(), image.size()) == ARCHIVE_OK;
+  while (is_open && archive_read_next_header(iso.get(), &entry) == ARCHIVE_OK) {
+    const char* const path = archive_entry_pathname(entry);
+    if (path == nullptr || path != name) continue;
+    std::string bytes(std::min(static_cast<std::size_t>(archive_entry_size(entry)), image.size()),
+                      '\0');
+    if (archive_read_data(iso.get(), bytes.data(), bytes.size()) == std::ssize(bytes)) return bytes;
+  }
+  return Fail(Code::kCorrupt, "cannot read {} from the ISO volume", name);
+}
+
 }  // namespace sf::images

@@ -9,6 +9,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 
 #include "images/growing_file.h"
 #include "images/room.h"
@@ -37,5 +38,8 @@ std::future<Result<std::optional<std::uint64_t>>> DecompressWhileWritten(
 /// Ridge names. Replaces an existing file at `path`.
 Result<void> WriteIso(const std::filesystem::path& path, const std::string& volume_id,
                       const std::map<std::string, std::string>& files);
+
+/// Returns the content of the file `name` in the ISO 9660 volume `image`. kCorrupt.
+Result<std::string> ReadFromIso(std::string_view image, std::string_view name);
 
 }  // namespace sf::images

@@ -9,6 +9,7 @@
 
 #include "images/digest.h"
 #include "images/integrity.h"
+#include "images/qcow2.h"
 #include "node/base/file.h"
 
 namespace sf::images {
@@ -43,8 +44,16 @@ Result<void> BlobFiles::Recover() {
 
 fs::path BlobFiles::NewPart() { return root_ / "incoming" / std::to_string(++parts_); }
 
-Result<BlobFile> BlobFiles::Keep(const fs::path& part, std::optional<Digests> digests,
-                                 const std::optional<std::string>& expected) {
+Result<BlobFile> BlobFiles::Keep(const fs::path& part, std::optional<Digests> digests) {
+  if (!IsThinFile(part)) return KeepOwn(part, std::move(digests));
+  const Part owned(part);
+  return Fail(Code::kInvalid,
+              "the file has a backing file, because it is a thin image or a snapshot's difference; "
+              "merge the two with qemu-img convert, or pack it to pass it on as it is");
+}
+
+Result<BlobFile> BlobFiles::KeepOwn(const fs::path& part, std::optional<Digests> digests,
+                                    const std::optional<std::string>& expected) {
   const Part owned(part);
   if (!digests) {
     File file = TRY(File::OpenForReading(part));

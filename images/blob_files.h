@@ -48,10 +48,14 @@ class BlobFiles {
   std::filesystem::path NewPart();
 
   /// Stores the file at `part`, which must be closed. It is moved away, or removed after an error.
-  /// Without `digests`, they are computed. kCorrupt if its sha256 is not `expected`.
-  Result<BlobFile> Keep(const std::filesystem::path& part, std::optional<Digests> digests = {},
-                        const std::optional<std::string>& expected = {});
+  /// Without `digests`, they are computed. kInvalid for a thin file: equal files are one blob, so
+  /// its sender would get that blob's bases, too.
+  Result<BlobFile> Keep(const std::filesystem::path& part, std::optional<Digests> digests = {});
   Result<BlobFile> KeepBytes(std::string_view bytes);
+  /// Keep() for a snapshot or a replica, which may be thin. kCorrupt if its sha256 is not
+  /// `expected`.
+  Result<BlobFile> KeepOwn(const std::filesystem::path& part, std::optional<Digests> digests = {},
+                           const std::optional<std::string>& expected = {});
 
   /// Nothing if the file is marked as damaged. Keep() replaces such a file.
   std::optional<std::filesystem::path> Find(const std::string& sha256) const;

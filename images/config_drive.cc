@@ -10,14 +10,21 @@
 #include <vector>
 
 #include "images/archive.h"
+#include "images/ssh_keys.h"
+#include "images/user_data.h"
 #include "node/base/check.h"
+#include "node/base/file.h"
 #include "node/base/text.h"
+#include "node/base/text_encoding.h"
 #include "templates/builtin_texts.h"
 
 namespace sf::images {
 namespace {
 
 using nlohmann::json;
+
+/// cloud-init looks for the newest version that it knows, and other readers for "latest".
+constexpr std::array kVersions = {"latest", "2017-02-22"};
 
 /// By a JSON library and not a template, so that a user's text always remains one string. Invalid
 /// UTF-8 is replaced instead of throwing, although the API has refused it before.
@@ -94,9 +101,11 @@ std::vector<std::string> NameServers(const std::vector<ConfigDriveInterface>& in
   std::vector<std::string> servers;
   bool is_needed = false;
   for (const ConfigDriveInterface& one : interfaces) {
-    if (one.dns_server.empty() || (!one.dhcp && one.ipv4.empty())) continue;
+    if (one.dns_servers.empty() || (!one.dhcp && one.ipv4.empty())) continue;
     is_needed = is_needed || !one.dhcp;
-    if (!std::ranges::contains(servers, one.dns_server)) servers.push_back(one.dns_server);
+    for (const std::string& server : one.dns_servers) {
+      if (!std::ranges::contains(servers, server)) servers.push_back(server);
+    }
   }
   return is_needed ? servers : std::vector<std::string>{};
 }
@@ -119,8 +128,8 @@ json NetworkData(const ConfigDriveSpec& spec) {
       const bool has_first_gateway = !interface.gateway.empty() && ++gateways == 1;
       networks.push_back(Network(interface, fmt::format("network{}", i), link, has_first_gateway));
       // With netplan, a network that has a search domain ignores `services`.
-      if (!services.empty() && !interface.dns_server.empty())
-        networks.back()["dns_nameservers"] = {interface.dns_server};
+      if (!services.empty() && !interface.dns_servers.empty())
+        networks.back()["dns_nameservers"] = interface.dns_servers;
     }
     if (interface.has_ipv6) networks.push_back(Ipv6Network(fmt::format("network{}-ipv6", i), link));
   }
@@ -143,6 +152,12 @@ std::string NameServersHook(const std::vector<std::string>& servers) {
   std::string hook = "#cloud-boothook\n#!/bin/sh\nset --";
   for (const std::string& server : servers) hook += " " + ShellQuoted(server);
   return hook + "\n" + GuestText("name_servers.sh");
+}
+
+std::string MachineIdHook(const std::vector<ConfigDriveInterface>& interfaces) {
+  const bool has_ipv6 = std::ranges::any_of(interfaces, &ConfigDriveInterface::has_ipv6);
+  return fmt::format("#cloud-boothook\n#!/bin/sh\nset -- {}\n{}", has_ipv6 ? "ipv6" : "ipv4",
+                     GuestText("machine_id.sh"));
 }
 
 /// cloud-init applies these settings at the first boot. The same settings in the user data win.
@@ -168,6 +183,7 @@ constexpr char kUserManagerHook[] = "#cloud-boothook\n#!/bin/sh\n: >/run/sf-star
 
 std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
   std::vector<std::string> parts;
+  if (spec.may_be_copy) parts.push_back(MachineIdHook(spec.interfaces));
   if (spec.has_agent) parts.push_back(AgentHook());
   if (spec.has_agent && spec.starts_user_manager) parts.emplace_back(kUserManagerHook);
   if (spec.has_agent && !spec.password_hash.empty())
@@ -199,6 +215,29 @@ json VendorData(const ConfigDriveSpec& spec) {
   return {{"cloud-init", fmt::format("{}--{}--\n", mime, kBoundary)}};
 }
 
+/// An older release has put all keys into one entry.
+json WithoutOtherKeys(json meta_data, std::string_view wanted) {
+  const std::vector<NamedSshKey> kept = FindSshKeys(WithUnixLineEnds(DecodeStoredText(wanted)));
+  const auto is_kept = [&kept](const NamedSshKey& key) {
+    return std::ranges::contains(kept, key.data, &NamedSshKey::data);
+  };
+  const auto has_only_kept = [&is_kept](const std::string& text) {
+    return std::ranges::all_of(FindSshKeys(WithUnixLineEnds(text)), is_kept);
+  };
+  const json entries = meta_data.value("public_keys", json::object());
+  for (const auto& [name, text] : entries.items()) {
+    if (!text.is_string() || has_only_kept(text)) continue;
+    std::string rest;
+    for (const std::string& line : SplitAt(WithUnixLineEnds(text.get<std::string>()), '\n')) {
+      if (!line.empty() && has_only_kept(line)) rest += line + '\n';
+    }
+    meta_data["public_keys"].erase(name);
+    if (!rest.empty()) meta_data["public_keys"][name] = rest;
+    if (meta_data["public_keys"].empty()) meta_data.erase("public_keys");
+  }
+  return meta_data;
+}
+
 }  // namespace
 
 Result<void> WriteConfigDrive(const std::filesystem::path& path, const ConfigDriveSpec& spec) {
@@ -207,14 +246,35 @@ Result<void> WriteConfigDrive(const std::filesystem::path& path, const ConfigDri
                                               {"vendor_data.json", Dump(VendorData(spec))},
                                               {"vendor_data2.json", "{}"}};
   if (spec.user_data) texts["user_data"] = *spec.user_data;
-  // cloud-init looks for the newest version that it knows, and other readers for "latest".
   std::map<std::string, std::string> files;
-  for (const char* version : {"latest", "2017-02-22"}) {
+  for (const char* version : kVersions) {
     for (const auto& [name, text] : texts) {
       files[fmt::format("openstack/{}/{}", version, name)] = text;
     }
   }
   return WriteIso(path, "config-2", files);
+}
+
+Result<void> RemoveOtherSshKeys(const std::filesystem::path& path, std::string_view wanted) {
+  constexpr std::size_t kLargestDrive = 64 << 20;
+  const std::string image = TRY(ReadWhole(path, kLargestDrive));
+  for (const char* version : kVersions) {
+    const std::string old =
+        TRY(ReadFromIso(image, fmt::format("openstack/{}/meta_data.json", version)));
+    const json before = json::parse(old, nullptr, /*allow_exceptions=*/false);
+    if (!before.is_object()) return Fail(Code::kCorrupt, "{} is damaged", path.string());
+    const json after = WithoutOtherKeys(before, wanted);
+    if (after == before) continue;
+    std::string text = Dump(after);
+    if (text.size() > old.size()) return Fail(Code::kCorrupt, "{} is damaged", path.string());
+    text.resize(old.size(), ' ');
+    File file = TRY(File::OpenForWriting(path));
+    // The random seed makes the text unique, except for its copy in the other version.
+    for (std::size_t at = 0; (at = image.find(old, at)) != std::string::npos; at += old.size())
+      TRY(file.WriteAt(at, text));
+    TRY(file.Sync());
+  }
+  return {};
 }
 
 }  // namespace sf::images

@@ -23,7 +23,7 @@ struct ConfigDriveInterface {
   int prefix = 24;
   // These three may be empty. With DHCP, guests get them from there.
   std::string gateway;
-  std::string dns_server = {};
+  std::vector<std::string> dns_servers = {};
   std::string search_domain = {};
   bool has_ipv6 = false;  ///< The guest follows router advertisements.
 };
@@ -43,9 +43,14 @@ struct ConfigDriveSpec {
   std::string password_hash;        ///< Its vendor data gives it to the default user; may be empty.
   bool skips_rsa_host_key = false;  ///< Its vendor data asks for the other types only.
   bool starts_user_manager = false;  ///< The agent starts the login user's systemd after the boot.
+  bool may_be_copy = false;          ///< Its vendor data replaces the machine ID of another guest.
 };
 
 /// Writes the drive (OpenStack's layout, volume label config-2). Replaces a file at `path`.
 Result<void> WriteConfigDrive(const std::filesystem::path& path, const ConfigDriveSpec& spec);
+
+/// Removes the SSH keys from the drive that the text `wanted` lacks. It changes the file in place,
+/// and moves nothing in it, because QEMU keeps it open through the reboots of its guest.
+Result<void> RemoveOtherSshKeys(const std::filesystem::path& path, std::string_view wanted);
 
 }  // namespace sf::images

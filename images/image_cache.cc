@@ -100,13 +100,15 @@ Result<CachedImage> ImageCache::Fetch(const ImageUrl& image, const Progress& pro
 std::optional<CachedImage> ImageCache::TakeIfFresh(const ImageUrl& image) {
   const std::lock_guard lock(mutex_);
   auto found = FreshEnoughLocked(image) ? FindLocked(image) : std::nullopt;
-  if (found) index_.Touch(found->sha256, UnixNow());
+  if (!found) return std::nullopt;
+  index_.Touch(found->sha256, UnixNow());
+  index_.Pin(image);
   return found;
 }
 
 Result<CachedImage> ImageCache::FetchOrKeep(const ImageUrl& image, const Progress& progress,
                                             const std::stop_token& stop, const CheckRoute& check) {
-  // If the requested digest is not here, there is no copy, whatever the URL led to before.
+  // A pinned image has no copy at this point, whatever else the URL has delivered.
   std::optional<UrlRecord> held;
   if (!image.pinned()) {
     const std::lock_guard lock(mutex_);
@@ -169,6 +171,7 @@ Result<CachedImage> ImageCache::FetchNow(const ImageUrl& image,
   record.checked_at = UnixNow();                   // Unpacking it may have taken minutes.
   if (record.route.empty()) record.route = route;  // A confirmed copy keeps the route it came by.
   index_.PutUrl(record);
+  index_.Pin(image);
   index_.Touch(record.sha256, UnixNow());
   std::optional<CachedImage> found = FindDigestLocked(record.sha256);
   if (!found)
@@ -205,7 +208,8 @@ Result<void> ImageCache::AdmitFetched(const Transferred& body, const fs::path& p
 
 Result<void> ImageCache::Admit(const Transferred& body, const fs::path& part, bool unchanged,
                                const DiskLimits& limits, const std::stop_token& stop) {
-  {
+  // The image under the digest of a thin file also has the data of its bases.
+  if (!IsThinFile(part)) {
     const std::lock_guard lock(mutex_);
     if (index_.FindImage(body.sha256)) {
       index_.Touch(body.sha256, UnixNow());  // so that it is not evicted before it is returned
@@ -382,6 +386,11 @@ std::vector<ImageRecord> ImageCache::Held() const {
   return index_.ByLastUse();
 }
 
+std::vector<ImageRecord> ImageCache::HeldWithoutUrl() const {
+  const std::lock_guard lock(mutex_);
+  return index_.WithoutUrl();
+}
+
 bool ImageCache::FreshEnough(const ImageUrl& image, UnixTime at) const {
   const std::lock_guard lock(mutex_);
   return FreshEnoughLocked(image, at);
@@ -419,6 +428,14 @@ Result<std::uint64_t> ImageCache::Evict(std::uint64_t bytes_wanted,
   return freed;
 }
 
+Result<void> ImageCache::RemoveIfIdle(const ImageRecord& seen) {
+  const std::lock_guard lock(mutex_);
+  const auto now = index_.FindImage(seen.sha256);
+  if (!now || now->last_used != seen.last_used) return {};
+  examined_.erase(seen.sha256);
+  return index_.RemoveImage(seen.sha256);
+}
+
 Result<void> ImageCache::RemoveDamaged(const std::string& sha256) {
   const std::lock_guard lock(mutex_);
   return IsDamaged(index_.ImagePath(sha256)) ? index_.RemoveImage(sha256) : Result<void>();
@@ -442,17 +459,10 @@ std::uint64_t ImageCache::SpaceOf(const ImageRecord& record) const {
 }
 
 std::optional<CachedImage> ImageCache::FindLocked(const ImageUrl& image) const {
-  const auto record = index_.FindUrl(image.url);
-  std::optional<CachedImage> found;
-  if (image.sha256) {
-    found = FindDigestLocked(*image.sha256);
-  } else if (image.sha512) {
-    if (const auto pinned = index_.FindSha512(*image.sha512))
-      found = FindDigestLocked(pinned->sha256);
-  } else if (record) {
-    found = FindDigestLocked(record->sha256);
-  }
-  if (found && record) found->route = record->route;
+  if (BlobOf(image)) return FindDigestLocked(*image.sha256);
+  const auto delivery = index_.FindDelivery(image);
+  auto found = delivery ? FindDigestLocked(delivery->sha256) : std::nullopt;
+  if (found) found->route = delivery->route;
   return found;
 }
 

@@ -34,6 +34,9 @@ struct ImageLimits {
 
 /// The images of this host: one qcow2 file per digest of the fetched data.
 ///
+/// All namespaces share these files, so a digest must give nobody access. An image answers for a
+/// URL only if that URL has delivered it, and for a blob only by the digest in the blob's row.
+///
 /// Simultaneous requests for one URL share a single download and its outcome. The source of a copy
 /// is asked for changes when the copy is requested, at most once per check interval. If the source
 /// fails, the copy stays usable. Files that are not accepted disk images are not cached but stored
@@ -72,7 +75,7 @@ class ImageCache {
   void LearnSha512(const std::string& sha256, const std::string& sha512);
   /// How many SHA-512 digests became known after their images had been returned.
   std::uint64_t late_digests() const { return digested_; }
-  /// The last answer of the source of `url`.
+  /// The last answer of the source of `url`. If `url` ends with a checksum, it is one that matched.
   std::optional<UrlRecord> Told(const std::string& url) const;
   /// The URLs that are being fetched.
   std::set<std::string> Fetching() const { return fetches_.Urls(); }
@@ -85,6 +88,7 @@ class ImageCache {
 
   /// Looks only in the cache, and asks no server.
   std::optional<CachedImage> Find(const ImageUrl& image) const;
+  /// `sha256` must come from a row or from bytes that were received, and never from a request.
   std::optional<CachedImage> FindDigest(const std::string& sha256) const;
   /// The file that QEMU should read for `image`, the path of a cached image. Each guest would
   /// inflate compressed clusters for itself. So such an image is unpacked in the background, and
@@ -93,9 +97,10 @@ class ImageCache {
 
   /// The names of cached images, most recently used first: URLs, and "#sha256=" with a digest.
   std::vector<std::string> Names() const;
-  std::vector<ImageRecord> Held() const;  ///< least recently used first, damaged or not
+  std::vector<ImageRecord> Held() const;            ///< least recently used first, damaged or not
+  std::vector<ImageRecord> HeldWithoutUrl() const;  ///< those that no URL has delivered lately
   /// Whether Fetch() would return at once: the image is cached, and was checked within the interval
-  /// or is named by its digest. `at`: whether that was so at this time, or became so since.
+  /// or is pinned by a checksum. `at`: whether that was so at this time, or became so since.
   bool FreshEnough(const ImageUrl& image, UnixTime at = UnixNow()) const;
 
   /// Makes the next Fetch() of `url` ask its source.
@@ -105,6 +110,8 @@ class ImageCache {
   /// Removes images, least recently used first, until `bytes_wanted` are free or no more can be
   /// removed, and returns the bytes freed. Keeps those in use, being fetched, or just returned.
   Result<std::uint64_t> Evict(std::uint64_t bytes_wanted, const std::set<std::string>& in_use);
+  /// Removes the image unless it was used after `seen` was read. No disk may use it.
+  Result<void> RemoveIfIdle(const ImageRecord& seen);
   /// Removes the image if it is damaged. No disk may use it.
   Result<void> RemoveDamaged(const std::string& sha256);
   /// The bytes that Evict() could free when nothing is being fetched.

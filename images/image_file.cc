@@ -89,8 +89,9 @@ Result<DiskFormat> FormatOf(const File& file, std::string_view head) {
   if (std::ranges::any_of(kRawDisk, [&](const Magic& magic) { return Has(head, magic); }))
     return DiskFormat::kRaw;
   return Fail(Code::kInvalid,
-              "not a disk image: expected qcow2, vmdk, vhd, vhdx, vdi, ISO, a raw disk with a "
-              "partition table or a known file system, or a tar or zip archive");
+              "{}expected qcow2, vmdk, vhd, vhdx, vdi, ISO, a raw disk with a "
+              "partition table or a known file system, or a tar or zip archive",
+              kNotADiskImage);
 }
 
 Result<void> CheckVirtualSize(std::uint64_t bytes, const DiskLimits& limits) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <stop_token>
+#include <string_view>
 
 #include "images/qemu_img.h"
 #include "images/room.h"
@@ -14,6 +15,9 @@ namespace sf::images {
 
 /// The largest disk that an instance may have.
 constexpr std::uint64_t kLargestDisk = std::uint64_t{64} << 40;
+
+/// The refusal of a file of an unknown format begins with this.
+constexpr std::string_view kNotADiskImage = "not a disk image: ";
 
 struct DiskLimits {
   std::uint64_t max_unpacked_bytes = std::uint64_t{50} << 30;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <system_error>
 
 #include "images/digest.h"
@@ -121,17 +122,18 @@ std::optional<ImageRecord> ImageIndex::FindImage(const std::string& sha256) cons
   return found->second;
 }
 
-std::optional<ImageRecord> ImageIndex::FindSha512(const std::string& sha512) const {
-  for (const auto& [sha256, image] : images_) {
-    if (image.sha512 == sha512) return FindImage(sha256);
-  }
-  return std::nullopt;
-}
-
 std::optional<UrlRecord> ImageIndex::FindUrl(const std::string& url) const {
   const auto found = urls_.find(url);
   if (found == urls_.end() || !FindImage(found->second.sha256)) return std::nullopt;
   return found->second;
+}
+
+std::optional<UrlRecord> ImageIndex::FindDelivery(const ImageUrl& image) const {
+  for (const std::string& name : {ToString(image), image.url}) {
+    auto answer = FindUrl(name);
+    if (answer && image.Accepts(answer->sha256, images_.at(answer->sha256).sha512)) return answer;
+  }
+  return std::nullopt;
 }
 
 Result<void> ImageIndex::PutImage(const ImageRecord& record) {
@@ -156,6 +158,13 @@ void ImageIndex::PutUrl(const UrlRecord& record) {
   const Result<void> written = WriteWhole(UrlPath(record.url), SidecarText(Encoded(record)),
                                           Readable::kByAll, Durability::kOrdinary);
   if (!written) log::Warn("image cache lost a URL's sidecar error={}", written.error().message);
+}
+
+void ImageIndex::Pin(const ImageUrl& image) {
+  auto delivery = FindDelivery(image);
+  if (!delivery || delivery->url == ToString(image)) return;
+  delivery->url = ToString(image);
+  PutUrl(*delivery);
 }
 
 void ImageIndex::NoteChecked(const std::string& url, UnixTime now) {
@@ -193,6 +202,12 @@ std::vector<ImageRecord> ImageIndex::ByLastUse() const {
   std::stable_sort(records.begin(), records.end(),
                    [](const auto& a, const auto& b) { return a.last_used < b.last_used; });
   return records;
+}
+
+std::vector<ImageRecord> ImageIndex::WithoutUrl() const {
+  auto images = images_;
+  for (const auto& [url, record] : urls_) images.erase(record.sha256);
+  return images | std::views::values | std::ranges::to<std::vector>();
 }
 
 std::vector<std::string> ImageIndex::NamesByLastUse() const {

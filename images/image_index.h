@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "images/image_ref.h"
 #include "images/route.h"
 #include "images/transfer.h"
 #include "node/base/result.h"
@@ -32,7 +33,7 @@ struct ImageRecord {
   UnixTime last_used = 0;
 };
 
-/// The server's last answer for a URL.
+/// The server's last answer for a URL. If `url` ends with a checksum, it is an answer that matched.
 struct UrlRecord {
   std::string url;
   Validators validators;
@@ -62,14 +63,17 @@ class ImageIndex {
 
   /// Images that are marked as damaged are not found, and have no names.
   std::optional<ImageRecord> FindImage(const std::string& sha256) const;
-  std::optional<ImageRecord> FindSha512(const std::string& sha512) const;
   /// Nothing if its image is gone.
   std::optional<UrlRecord> FindUrl(const std::string& url) const;
+  /// The answer in which the server of `image` has delivered it. A checksum alone finds nothing.
+  std::optional<UrlRecord> FindDelivery(const ImageUrl& image) const;
 
   Result<void> PutImage(const ImageRecord& record);
   /// Of an image that may be gone, or have it already.
   void PutSha512(const std::string& sha256, const std::string& sha512);
   void PutUrl(const UrlRecord& record);
+  /// Keeps the delivery of an image with a checksum, because its URL may get another file later.
+  void Pin(const ImageUrl& image);
   /// Records that the server of `url` did not answer, so that not every create asks again. Not
   /// stored on disk.
   void NoteChecked(const std::string& url, UnixTime now);
@@ -79,6 +83,7 @@ class ImageIndex {
 
   /// Least recently used first, damaged or not.
   std::vector<ImageRecord> ByLastUse() const;
+  std::vector<ImageRecord> WithoutUrl() const;
   /// The names of the images that are here, most recently used first: "#sha256=" with the digest,
   /// and each of the URLs.
   std::vector<std::string> NamesByLastUse() const;

@@ -24,8 +24,11 @@ struct ImageUrl {
 
   /// Whether the content is fixed, and not only its source.
   bool pinned() const { return sha256 || sha512; }
-  /// The one that is set. Only if pinned().
-  const std::string& digest() const { return sha256 ? *sha256 : *sha512; }
+  /// Whether bytes with these digests have the checksum that the URL asks for, if it asks for one.
+  bool Accepts(const std::string& their_sha256, const std::string& their_sha512) const {
+    return sha256.value_or(their_sha256) == their_sha256 &&
+           sha512.value_or(their_sha512) == their_sha512;
+  }
 };
 
 /// An image that is stored in the cloud itself.
@@ -60,7 +63,8 @@ Result<ImageRef> ParseImageRef(std::string_view base);
 Result<ImageUrl> ParseImageUrl(std::string_view text, const ShortNames& names = {});
 
 /// The name of a blob's image in the database: its URL is sf://blob/<uuid>, which cannot be
-/// fetched, and the cache finds it by its checksum.
+/// fetched, and the cache finds it by its checksum. So make it only of a blob that the user may
+/// read.
 ImageUrl BlobSource(const std::string& uuid, const std::string& sha256);
 /// The UUID, if `image` was made by BlobSource().
 std::optional<std::string> BlobOf(const ImageUrl& image);

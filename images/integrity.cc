@@ -58,7 +58,7 @@ std::vector<fs::path> BlobsAndImages(const fs::path& storage,
 }  // namespace
 
 Result<std::string> Sha256FromDisk(const File& file, const OnRead& on_read) {
-  constexpr std::size_t kPiece = 128 << 10;
+  constexpr std::size_t kReadSize = 128 << 10;
   constexpr std::uint64_t kWindow = 8 << 20;
   const auto advise = [&file](int advice, std::uint64_t at = 0, std::uint64_t bytes = 0) {
     (void)::posix_fadvise(file.descriptor(), static_cast<off_t>(at), static_cast<off_t>(bytes),
@@ -68,7 +68,7 @@ Result<std::string> Sha256FromDisk(const File& file, const OnRead& on_read) {
   advise(POSIX_FADV_SEQUENTIAL);
   Digest digest(DigestKind::kSha256);
   for (std::uint64_t at = 0;;) {
-    const auto piece = file.ReadAt(at, kPiece);
+    const auto piece = file.ReadAt(at, kReadSize);
     if (!piece) return Fail(Code::kCorrupt, "{}", piece.error().message);
     if (piece->empty()) return digest.Finish();
     digest.Update(*piece);

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <ctime>
-#include <map>
 #include <nlohmann/json.hpp>
 
 #include "images/blob_files.h"
 #include "images/image_file.h"
+#include "images/kept_files.h"
 #include "images/qcow2.h"
 #include "images/qemu_img.h"
 #include "node/base/file.h"
@@ -93,12 +93,9 @@ Result<void> LinkIfNeeded(const fs::path& from, const fs::path& to) {
 /// Returns the cached images below the disks in `folder`, each followed by its sidecar.
 std::vector<fs::path> ImageFilesBelow(const fs::path& folder) {
   std::vector<fs::path> files;
-  for (const fs::path& file : ListFolder(folder)) {
-    if (file.extension() != ".qcow2") continue;
-    auto image = ReadBackingFile(file).value_or(std::nullopt);
-    if (!image) continue;
-    files.push_back(*image);
-    files.push_back(image->replace_extension(".json"));
+  for (fs::path image : BackingFilesIn(folder)) {
+    files.push_back(image);
+    files.push_back(image.replace_extension(".json"));
   }
   return files;
 }
@@ -152,23 +149,12 @@ void LostFound::PruneNameplates() const {
   }
 }
 
-Result<LostEntry> LostFound::AddInstance(const std::string& uuid, const std::string& reason,
-                                         std::optional<double> undo_until) const {
-  return AddDisks(uuid,
-                  undo_until ? RecordOf(reason, {{"undo_until", *undo_until}}) : RecordOf(reason));
-}
-
-Result<LostEntry> LostFound::AddExpiredInstance(const std::string& uuid) const {
-  return AddDisks(uuid, RecordOfExpired(kKeptAfterDeadline));
-}
-
-Result<LostEntry> LostFound::AddDisks(const std::string& uuid, const std::string& record) const {
-  const fs::path folder = storage_ / "instances" / uuid;
+Result<LostEntry> LostFound::AddInstance(const fs::path& folder, const std::string& reason) const {
   TRY(MakeFolder(folder / kBases, Readable::kByOwner));
   for (const fs::path& file : ImageFilesBelow(folder)) {
     TRY(LinkIfNeeded(file, folder / kBases / file.filename()));
   }
-  return Add(folder, uuid, record);
+  return Add(folder, folder.filename(), RecordOf(reason));
 }
 
 Result<LostEntry> LostFound::AddBlob(const std::string& sha256, const std::string& reason) const {
@@ -210,15 +196,20 @@ std::vector<LostEntry> LostFound::List() const {
   return entries;
 }
 
+std::optional<LostEntry> LostFound::FindNewest(const std::string& object) const {
+  auto entries = List();
+  std::erase_if(entries, [&](const LostEntry& entry) { return entry.object != object; });
+  if (entries.empty()) return std::nullopt;
+  return std::move(entries.back());
+}
+
 Result<void> LostFound::PutBack(const LostEntry& entry) const {
   const fs::path folder = root_ / entry.id;
   if (!entry.is_instance) {
     TRY(LinkIfNeeded(folder / kBlobFile, storage_ / "blobs" / entry.object));
     return Delete(entry);
   }
-  const fs::path home = storage_ / "instances" / entry.object;
-  TRY(MoveOut(entry, home));
-  return RemoveFilesOfEntry(home);
+  return MoveOut(entry, storage_ / "instances" / entry.object);
 }
 
 Result<void> LostFound::MoveOut(const LostEntry& entry, const fs::path& home) const {
@@ -228,34 +219,15 @@ Result<void> LostFound::MoveOut(const LostEntry& entry, const fs::path& home) co
   }
   TRY(ReplaceFile(folder, home, Durability::kLasting));
   TestPoint("lost_found", "move_out");
-  return {};
+  return RemoveFilesOfEntry(home);
 }
 
 Result<void> LostFound::HandOver(const std::string& old, const std::string& heir) const {
   const fs::path home = storage_ / "instances" / heir;
-  if (!Exists(home)) {
-    auto entries = List();
-    std::erase_if(entries, [&](const LostEntry& entry) { return entry.object != old; });
-    if (entries.empty()) return Fail(Code::kNotFound, "the disks of instance {} are gone", old);
-    TRY(MoveOut(entries.back(), home));
-  }
-  return RemoveFilesOfEntry(home);
-}
-
-std::uint64_t LostFound::Reclaimable(const std::set<std::string>& in_use) const {
-  std::uint64_t bytes = 0;
-  std::map<fs::path, std::uintmax_t> links;
-  for (const LostEntry& entry : List()) {
-    if (!entry.left) continue;
-    for (const fs::path& file : ListFolder(root_ / entry.id)) bytes += AllocatedBytes(file);
-    for (const fs::path& base : ListFolder(root_ / entry.id / kBases)) {
-      std::error_code gone;
-      // The one further name is that in the cache.
-      const bool is_only_ours = fs::hard_link_count(base, gone) == ++links[base.filename()] + 1;
-      if (is_only_ours && !in_use.contains(base.stem())) bytes += AllocatedBytes(base);
-    }
-  }
-  return bytes;
+  if (Exists(home)) return RemoveFilesOfEntry(home);
+  const auto entry = FindNewest(old);
+  if (!entry) return Fail(Code::kNotFound, "the disks of instance {} are gone", old);
+  return MoveOut(*entry, home);
 }
 
 Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path& to) const {

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -27,12 +26,11 @@ struct LostEntry {
   bool is_instance = false;
   Nameplate plate;
   std::string reason;
-  /// The node deletes the entry after this time, or earlier if it needs the space. Without a time,
-  /// nobody has asked for a deletion, so the entry stays until the operator deletes it.
+  /// Only release 0.7.0 gave entries a time, after an undo or a deadline. The node turns them into
+  /// kept disks, or else deletes them after it. All others stay until the operator deletes them.
   std::optional<std::chrono::seconds> left = {};
-  std::uint64_t bytes = 0;  ///< The bases do not count.
-  /// Its owner has replaced the instance, and may undo that. The rows decide how long it stays.
-  bool is_for_undo = false;
+  std::uint64_t bytes = 0;   ///< The bases do not count.
+  bool is_for_undo = false;  ///< The rows decide how long it stays, and not `left`.
 };
 
 /// Manages STORAGE_PATH/lost-found, which holds disks and stored blobs that were set aside. An
@@ -44,8 +42,6 @@ class LostFound {
  public:
   /// Call Age() at this interval. It rewrites a file for each entry.
   static constexpr std::chrono::minutes kAgePeriod{10};
-  /// The disks of an expired instance stay for a day of uptime, whenever Age() is called next.
-  static constexpr std::chrono::seconds kKeptAfterDeadline = std::chrono::days(1) + kAgePeriod;
 
   explicit LostFound(const std::filesystem::path& storage)
       : storage_(storage), root_(storage / "lost-found") {}
@@ -56,25 +52,23 @@ class LostFound {
   /// Removes the nameplates of blobs that are not here any more.
   void PruneNameplates() const;
 
-  /// Moves the folder of an instance here. Its guest must be off. `undo_until`, in seconds since
-  /// the epoch, makes it an entry for an undo.
-  Result<LostEntry> AddInstance(const std::string& uuid, const std::string& reason,
-                                std::optional<double> undo_until = {}) const;
-  /// Does the same for an instance that its deadline has deleted.
-  Result<LostEntry> AddExpiredInstance(const std::string& uuid) const;
+  /// Moves the folder of an instance here, which has its UUID as its name. Its guest must be off.
+  Result<LostEntry> AddInstance(const std::filesystem::path& folder,
+                                const std::string& reason) const;
   /// Links the file of a stored blob here. The caller removes its usual name.
   Result<LostEntry> AddBlob(const std::string& sha256, const std::string& reason) const;
 
   /// Returns the entries sorted by object, and those of one object from old to new.
   std::vector<LostEntry> List() const;
+  std::optional<LostEntry> FindNewest(const std::string& object) const;
+  std::filesystem::path PathOf(const LostEntry& entry) const { return root_ / entry.id; }
+  /// Makes the entry of an instance the folder `home`, and returns its bases to the cache.
+  Result<void> MoveOut(const LostEntry& entry, const std::filesystem::path& home) const;
   /// Returns the files to their usual places, with the bases of disks.
   Result<void> PutBack(const LostEntry& entry) const;
   /// Makes the newest entry of instance `old` the folder of instance `heir`. It can be repeated.
   /// kNotFound if there is neither.
   Result<void> HandOver(const std::string& old, const std::string& heir) const;
-  /// Returns the space that the entries with a time take, with the cached images that only they
-  /// need. Disks elsewhere need the digests `in_use`.
-  std::uint64_t Reclaimable(const std::set<std::string>& in_use) const;
   /// Writes a new file that refers to no other: a disk or a snapshot as qcow2, an upload as it
   /// came. `disk` counts from 0.
   Result<void> Export(const LostEntry& entry, int disk, const std::filesystem::path& to) const;
@@ -87,10 +81,8 @@ class LostFound {
 
  private:
   std::filesystem::path NameplatePath(const std::string& object) const;
-  Result<LostEntry> AddDisks(const std::string& uuid, const std::string& record) const;
   Result<LostEntry> Add(const std::filesystem::path& folder, const std::string& object,
                         const std::string& record) const;
-  Result<void> MoveOut(const LostEntry& entry, const std::filesystem::path& home) const;
 
   const std::filesystem::path storage_;
   const std::filesystem::path root_;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "node/base/file.h"
+#include "node/base/uuid.h"
 
 namespace sf::images {
 namespace {
@@ -22,6 +23,14 @@ constexpr std::size_t kMaxBackingNameBytes = 1023;
 constexpr std::uint32_t kExtensionEnd = 0;
 constexpr std::uint32_t kExtensionBackingFormat = 0xe2792aca;
 constexpr std::uint32_t kExtensionDataFile = 0x44415441;
+constexpr std::uint32_t kExtensionBitmaps = 0x23852875;
+
+// In the entries of the L1, L2 and bitmap tables.
+constexpr std::uint64_t kOffset = 0x00fffffffffffe00;
+constexpr std::uint64_t kCompressed = std::uint64_t{1} << 62;
+
+constexpr std::size_t kAutoclearFeatures = 88;
+constexpr std::uint64_t kBitmaps = 1;
 
 // Incompatible features: a reader must refuse an image with one that it does not know.
 constexpr std::uint64_t kDirty = 1;  // refcounts may be outdated, which does not affect a reader
@@ -70,6 +79,7 @@ Result<void> ReadExtensions(std::string_view head, std::size_t offset, Qcow2Head
       return Fail(Code::kCorrupt, "a header extension reaches beyond the header");
     }
     if (type == kExtensionDataFile) header.has_data_file = true;
+    if (type == kExtensionBitmaps && length >= 24) header.bitmaps_extension = offset;
     offset += (length + 7) / 8 * 8;
   }
   return {};
@@ -121,6 +131,72 @@ void HintAtExtentSize(const File& file) {
   (void)::ioctl(file.descriptor(), FS_IOC_FSSETXATTR, &attributes);
 }
 
+/// A bit for each `1 << granularity_bits` bytes that the guest sees.
+struct DirtyBitmap {
+  std::string bits;
+  std::uint32_t granularity_bits = 0;
+
+  bool IsDirty(Extent range) const {
+    for (std::uint64_t bit = range.offset >> granularity_bits;
+         bit <= (range.offset + range.bytes - 1) >> granularity_bits; ++bit) {
+      if (bit / 8 >= bits.size() || (Get(bits, bit / 8, 1) >> bit % 8 & 1) != 0) return true;
+    }
+    return false;
+  }
+};
+
+Result<std::string> ReadExactly(const File& file, std::uint64_t offset, std::uint64_t count) {
+  if (count > kMaxL1Bytes) return Fail(Code::kCorrupt, "a table of the disk is too large");
+  std::string bytes = TRY(file.ReadAt(offset, count));
+  if (bytes.size() < count) return Fail(Code::kCorrupt, "a table lies outside of the disk's file");
+  return bytes;
+}
+
+/// Returns the first 24 bytes of the directory's entry for this bitmap.
+Result<std::string> FindBitmap(const File& file, std::string_view head, const Qcow2Header& header,
+                               std::string_view name) {
+  constexpr std::size_t kFixedBytes = 24;
+  const std::size_t extension = header.bitmaps_extension;
+  if (extension != 0 && header.version >= 3 && (Get64(head, kAutoclearFeatures) & kBitmaps) != 0) {
+    const std::string directory =
+        TRY(ReadExactly(file, Get64(head, extension + 16), Get64(head, extension + 8)));
+    for (std::size_t at = 0; at + kFixedBytes <= directory.size();) {
+      const std::size_t name_at = at + kFixedBytes + Get32(directory, at + 20);
+      const std::size_t end = name_at + Get(directory, at + 18, 2);
+      if (end > directory.size()) break;
+      if (directory.substr(name_at, end - name_at) == name)
+        return directory.substr(at, kFixedBytes);
+      at = (end + 7) / 8 * 8;
+    }
+  }
+  return Fail(Code::kNotFound, "the disk has no bitmap {}", name);
+}
+
+Result<DirtyBitmap> ReadBitmap(const File& file, std::string_view head, const Qcow2Header& header,
+                               std::string_view name) {
+  // QEMU has tracked all writes with it, and has stored it in the end: the flag in_use is clear.
+  constexpr std::uint32_t kOnlyAuto = 2;
+  constexpr std::uint64_t kDirtyTracking = 1;
+  constexpr std::uint64_t kAllOnes = 1;
+  const std::string entry = TRY(FindBitmap(file, head, header, name));
+  DirtyBitmap bitmap{.bits = {}, .granularity_bits = static_cast<std::uint32_t>(Get(entry, 17, 1))};
+  if (Get32(entry, 12) != kOnlyAuto || Get(entry, 16, 1) != kDirtyTracking ||
+      bitmap.granularity_bits > 31)
+    return Fail(Code::kNotFound, "the bitmap {} is incomplete", name);
+  const std::size_t cluster = std::size_t{1} << header.cluster_bits;
+  const std::string table =
+      TRY(ReadExactly(file, Get64(entry, 0), std::uint64_t{Get32(entry, 8)} * 8));
+  for (std::size_t i = 0; i < table.size(); i += 8) {
+    const std::uint64_t value = Get64(table, i);
+    if ((value & kOffset) != 0) {
+      bitmap.bits += TRY(ReadExactly(file, value & kOffset, cluster));
+    } else {
+      bitmap.bits.append(cluster, (value & kAllOnes) != 0 ? '\xff' : '\0');
+    }
+  }
+  return bitmap;
+}
+
 }  // namespace
 
 bool IsQcow2(std::string_view head) { return head.starts_with(kMagic); }
@@ -164,8 +240,6 @@ Result<Qcow2Header> ParseQcow2Header(std::string_view head, std::uint64_t file_b
 }
 
 Result<std::uint64_t> CompressedBytes(const File& file) {
-  constexpr std::uint64_t kOffset = 0x00fffffffffffe00;  // in entries of both tables
-  constexpr std::uint64_t kCompressed = std::uint64_t{1} << 62;
   const std::uint64_t file_bytes = TRY(file.Size());
   const std::string head = TRY(file.ReadAt(0, kQcow2HeadBytes));
   const Qcow2Header header = TRY(ParseQcow2Header(head, file_bytes));
@@ -215,12 +289,16 @@ Result<std::optional<std::filesystem::path>> ReadBackingFile(const std::filesyst
   return std::optional<std::filesystem::path>(head.substr(offset, length));
 }
 
+bool IsThinFile(const std::filesystem::path& path) {
+  const auto backing = ReadBackingFile(path);
+  return backing && *backing && IsUuid((*backing)->string());
+}
+
 Result<std::string> ReadFirstCluster(const std::filesystem::path& path) {
-  constexpr std::uint64_t kOffsetBits = 0x00ff'ffff'ffff'fe00;
   const File file = TRY(File::OpenForReading(path));
   std::uint64_t at = 40;
   for (int level = 0; level < 3; ++level) {  // the header, the L1 table, and an L2 table
-    at = Get64(TRY(file.ReadAt(at, 8)), 0) & kOffsetBits;
+    at = Get64(TRY(file.ReadAt(at, 8)), 0) & kOffset;
     if (at == 0) return "";
   }
   return file.ReadAt(at, 64 << 10);
@@ -235,10 +313,48 @@ Result<bool> HasData(const std::filesystem::path& overlay) {
 }
 
 Result<bool> HasBitmaps(const std::filesystem::path& overlay) {
-  constexpr std::size_t kAutoclearFeatures = 88;
-  constexpr std::uint64_t kBitmaps = 1;
   const std::string head = TRY(TRY(File::OpenForReading(overlay)).ReadAt(0, kHeaderV3Bytes));
   return head.size() == kHeaderV3Bytes && (Get64(head, kAutoclearFeatures) & kBitmaps) != 0;
+}
+
+Result<std::uint64_t> ReadVirtualBytes(const std::filesystem::path& overlay) {
+  const File file = TRY(File::OpenForReading(overlay));
+  const std::string head = TRY(file.ReadAt(0, kQcow2HeadBytes));
+  return TRY(ParseQcow2Header(head, TRY(file.Size()))).virtual_bytes;
+}
+
+// Only a write or a discard changes a cluster's data, or its place in the file.
+Result<std::vector<Extent>> ChangedExtents(const File& overlay, std::string_view name) {
+  const std::uint64_t file_bytes = TRY(overlay.Size());
+  const std::string head = TRY(overlay.ReadAt(0, kQcow2HeadBytes));
+  const Qcow2Header header = TRY(ParseQcow2Header(head, file_bytes));
+  const DirtyBitmap bitmap = TRY(ReadBitmap(overlay, head, header, name));
+  if ((Get64(head, 72) & kExtendedL2) != 0)
+    return Fail(Code::kNotFound, "the disk has subclusters");
+
+  const std::uint64_t cluster = std::uint64_t{1} << header.cluster_bits;
+  std::vector<bool> is_unchanged((file_bytes + cluster - 1) / cluster);
+  const std::string l1 =
+      TRY(ReadExactly(overlay, Get64(head, 40), std::uint64_t{Get32(head, 36)} * 8));
+  for (std::size_t i = 0; i < l1.size(); i += 8) {
+    if ((Get64(l1, i) & kOffset) == 0) continue;
+    const std::string l2 = TRY(ReadExactly(overlay, Get64(l1, i) & kOffset, cluster));
+    for (std::size_t j = 0; j < l2.size(); j += 8) {
+      const std::uint64_t value = Get64(l2, j);
+      const std::uint64_t in_file = (value & kOffset) / cluster;
+      const std::uint64_t in_guest = i / 8 * (cluster / 8) + j / 8;
+      if ((value & kCompressed) == 0 && in_file != 0 && in_file < is_unchanged.size())
+        is_unchanged[in_file] = !bitmap.IsDirty({in_guest * cluster, cluster});
+    }
+  }
+  std::vector<Extent> changed;
+  for (std::uint64_t offset = 0; offset < file_bytes; offset += cluster) {
+    if (is_unchanged[offset / cluster]) continue;
+    if (changed.empty() || changed.back().offset + changed.back().bytes != offset)
+      changed.push_back({offset, 0});
+    changed.back().bytes += std::min(cluster, file_bytes - offset);
+  }
+  return changed;
 }
 
 Result<void> WriteOverlay(const std::filesystem::path& path, std::uint64_t virtual_bytes,

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "node/base/file.h"
 #include "node/base/result.h"
@@ -20,6 +21,7 @@ struct Qcow2Header {
   bool has_backing_file = false;
   bool has_data_file = false;
   bool encrypted = false;
+  std::size_t bitmaps_extension = 0;  ///< its offset; 0: none
 };
 
 /// How many of the first bytes ParseQcow2Header() needs; a shorter file is passed as a whole.
@@ -42,11 +44,30 @@ Result<std::uint64_t> CompressedBytes(const File& file);
 /// The image below an overlay made by WriteOverlay(), if any.
 Result<std::optional<std::filesystem::path>> ReadBackingFile(const std::filesystem::path& overlay);
 
+/// Whether it is a thin image or a snapshot's difference. These name their base by its UUID.
+bool IsThinFile(const std::filesystem::path& path);
+
 /// Whether a guest has written to an overlay made by WriteOverlay().
 Result<bool> HasData(const std::filesystem::path& overlay);
 
 /// Whether QEMU has stored dirty bitmaps in an overlay made by WriteOverlay().
 Result<bool> HasBitmaps(const std::filesystem::path& overlay);
+
+/// The size that a guest sees of an overlay made by WriteOverlay().
+Result<std::uint64_t> ReadVirtualBytes(const std::filesystem::path& overlay);
+
+struct Extent {
+  std::uint64_t offset = 0;
+  std::uint64_t bytes = 0;
+
+  bool operator==(const Extent&) const = default;
+};
+
+/// Returns the parts of the file of an overlay that may have changed since its dirty bitmap `name`
+/// was added, in order. That is all of it, except for the data of clusters that the guest has
+/// neither written nor discarded. No QEMU may use the file. kNotFound if the bitmap is missing or
+/// incomplete, as after a crash.
+Result<std::vector<Extent>> ChangedExtents(const File& overlay, std::string_view name);
 
 /// Writes an empty version 3 image of `virtual_bytes`, rounded up to whole sectors. Where nothing
 /// was written yet, it reads as `backing` (a qcow2 image with an absolute path), and as zeros

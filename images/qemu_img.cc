@@ -116,6 +116,16 @@ Result<void> QemuImgConvert(const std::filesystem::path& source, DiskFormat form
   return Convert({"-f", ToString(format), from}, destination, deadline, stop);
 }
 
+Result<void> QemuImgCopyHead(const std::filesystem::path& source, std::uint64_t bytes,
+                             const std::filesystem::path& destination) {
+  const std::string from = TRY(PlainName(source));
+  const std::string to = TRY(PlainName(destination));
+  TRY(RunChild({"qemu-img", "dd", "-f", "qcow2", "-O", "raw", fmt::format("bs={}", bytes),
+                "count=1", "if=" + from, "of=" + to},
+               {kInfoDeadline}));
+  return {};
+}
+
 Result<void> QemuImgConvertThin(const std::filesystem::path& source,
                                 const std::filesystem::path& base,
                                 const std::filesystem::path& destination,
@@ -123,6 +133,23 @@ Result<void> QemuImgConvertThin(const std::filesystem::path& source,
   const std::string from = TRY(PlainName(source));
   const std::string below = TRY(PlainName(base));
   return Convert({"-f", "qcow2", "-F", "qcow2", "-B", below, from}, destination, deadline, stop);
+}
+
+// A rebase keeps the content of an overlay, so it adds what its old and its new base do not share.
+Result<void> QemuImgSubtract(const std::filesystem::path& source, const std::filesystem::path& base,
+                             const std::filesystem::path& destination,
+                             std::chrono::seconds deadline, const std::stop_token& stop) {
+  const std::string from = TRY(PlainName(source));
+  const std::string below = TRY(PlainName(base));
+  const std::string to = TRY(PlainName(destination));
+  TRY(RunChild({"qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", from, to},
+               {kInfoDeadline}, stop));
+  const nlohmann::json overlay = {{"driver", "qcow2"},
+                                  {"detect-zeroes", "on"},
+                                  {"file", {{"driver", "file"}, {"filename", to}}}};
+  TRY(RunChild({"qemu-img", "rebase", "-F", "qcow2", "-b", below, "json:" + overlay.dump()},
+               {deadline}, stop));
+  return {};
 }
 
 Result<void> QemuImgName(const std::filesystem::path& path, const std::string& base) {
@@ -135,6 +162,13 @@ Result<void> QemuImgName(const std::filesystem::path& path, const std::string& b
 Result<void> QemuImgGrow(const std::filesystem::path& path, std::uint64_t virtual_bytes) {
   const std::string name = TRY(PlainName(path));
   TRY(RunChild({"qemu-img", "resize", "-q", "-f", "qcow2", name, std::to_string(virtual_bytes)},
+               {kInfoDeadline}));
+  return {};
+}
+
+Result<void> QemuImgAddBitmap(const std::filesystem::path& path, const std::string& bitmap) {
+  const std::string name = TRY(PlainName(path));
+  TRY(RunChild({"qemu-img", "bitmap", "--add", "-f", "qcow2", "--", name, bitmap},
                {kInfoDeadline}));
   return {};
 }

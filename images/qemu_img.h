@@ -35,11 +35,20 @@ Result<void> QemuImgConvert(const std::filesystem::path& source, DiskFormat form
                             const std::filesystem::path& destination, std::chrono::seconds deadline,
                             const std::stop_token& stop = {});
 
+/// Writes the first `bytes` that a guest sees of `source`, a qcow2 without references.
+Result<void> QemuImgCopyHead(const std::filesystem::path& source, std::uint64_t bytes,
+                             const std::filesystem::path& destination);
+
 /// Writes only what the overlay at `source` has besides `base`, the file below it.
 Result<void> QemuImgConvertThin(const std::filesystem::path& source,
                                 const std::filesystem::path& base,
                                 const std::filesystem::path& destination,
                                 std::chrono::seconds deadline, const std::stop_token& stop);
+
+/// Writes only the clusters in which `source`, a qcow2 without references, differs from `base`.
+Result<void> QemuImgSubtract(const std::filesystem::path& source, const std::filesystem::path& base,
+                             const std::filesystem::path& destination,
+                             std::chrono::seconds deadline, const std::stop_token& stop);
 
 /// Has the header of the overlay at `path` name the file `base` below it. Opens neither this one
 /// nor the one before.
@@ -47,6 +56,9 @@ Result<void> QemuImgName(const std::filesystem::path& path, const std::string& b
 
 /// Enlarges the disk in our own overlay at `path`.
 Result<void> QemuImgGrow(const std::filesystem::path& path, std::uint64_t virtual_bytes);
+
+/// Has QEMU note the writes to our own overlay at `path`. It fails while QEMU uses the file.
+Result<void> QemuImgAddBitmap(const std::filesystem::path& path, const std::string& bitmap);
 
 /// Removes all dirty bitmaps from our own overlay at `path`. It fails while QEMU uses the file.
 Result<void> QemuImgRemoveBitmaps(const std::filesystem::path& path);

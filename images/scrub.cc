@@ -14,28 +14,31 @@
 namespace sf::images {
 namespace {
 
-constexpr const char* kPositionFile = "scrub.json";
-constexpr double kScrubPeriodSeconds = 30 * 86400;
 constexpr std::uint64_t kMinBytesPerSecond = 8 << 20;
-/// A node with many terabytes reads faster, so that its pauses add up to no more than this.
-constexpr std::uint64_t kMaxPausedSeconds = 10 * 86400;
+/// A node with many terabytes reads faster, so that its pauses fill only this fraction of a period.
+constexpr std::uint64_t kPeriodToPauses = 3;
 
 }  // namespace
 
-Scrub::Scrub(std::filesystem::path storage) : storage_(std::move(storage)) {
-  const auto saved = nlohmann::json::parse(ReadWhole(storage_ / kPositionFile).value_or(""),
-                                           nullptr, /*allow_exceptions=*/false);
-  position_ = Decoded<Position>(saved, kPositionFile).value_or(Position());
+Scrub::Scrub(std::filesystem::path position_file, std::chrono::days period, ListFiles list_files)
+    : position_file_(std::move(position_file)),
+      period_(period),
+      list_files_(std::move(list_files)) {
+  const auto saved = nlohmann::json::parse(ReadWhole(position_file_).value_or(""), nullptr,
+                                           /*allow_exceptions=*/false);
+  position_ = Decoded<Position>(saved, "the position of a scrub").value_or(Position());
 }
 
-void Scrub::Run(UnixTime now, const Sleep& sleep) {
+Result<void> Scrub::Run(UnixTime now, const Sleep& sleep) {
   if (position_.finished) {
     // A time far in the future is from before the host's clock was set back.
-    if (std::abs(now - position_.began_at) < kScrubPeriodSeconds) return;
+    if (std::abs(now - position_.began_at) < static_cast<double>(period_.count())) return {};
     position_ = {.began_at = now, .finished = false};
   }
-  const auto files = FilesToVerify(storage_);
-  const std::uint64_t rate = std::max(kMinBytesPerSecond, TotalBytes(files) / kMaxPausedSeconds);
+  auto files = TRY(list_files_());
+  std::ranges::sort(files);
+  const auto paused_seconds = static_cast<std::uint64_t>(period_.count()) / kPeriodToPauses;
+  const std::uint64_t rate = std::max(kMinBytesPerSecond, TotalBytes(files) / paused_seconds);
   std::uint64_t since_pause = 0;
   const auto throttle = [&](std::uint64_t bytes) -> Result<void> {
     since_pause += bytes;
@@ -47,7 +50,7 @@ void Scrub::Run(UnixTime now, const Sleep& sleep) {
     const std::string name = path.parent_path().filename() / path.filename();
     if (name <= position_.last_file) continue;
     const auto good = VerifyFile(path, throttle);
-    if (!good && good.error().code == Code::kUnavailable) return;
+    if (!good && good.error().code == Code::kUnavailable) return {};
     if (!good && good.error().code != Code::kNotFound) log::IfFailed("scrubbing a file", good);
     position_.last_file = name;
     Save();
@@ -55,11 +58,12 @@ void Scrub::Run(UnixTime now, const Sleep& sleep) {
   position_.finished = true;
   Save();
   if (!files.empty()) log::Info("scrub finished files={}", files.size());
+  return {};
 }
 
 // If this fails, as on a full disk, a restart only reads some files again.
 void Scrub::Save() const {
-  (void)WriteWhole(storage_ / kPositionFile, Encoded(position_).dump() + "\n", Readable::kByOwner,
+  (void)WriteWhole(position_file_, Encoded(position_).dump() + "\n", Readable::kByOwner,
                    Durability::kOrdinary);
 }
 

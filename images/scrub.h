@@ -5,13 +5,14 @@
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "images/image_index.h"
 #include "node/base/result.h"
 
 namespace sf::images {
 
-/// Rereads all stored files of this host once in 30 days, slowly, and marks the damaged ones. It
+/// Rereads stored files of this host once in a period, slowly, and marks the damaged ones. It
 /// notes its position after each file, and continues there after a restart.
 ///
 /// Thread: worker, one at a time.
@@ -19,11 +20,14 @@ class Scrub {
  public:
   /// Sleeps between two reads. Returns false if the scrub must stop.
   using Sleep = std::function<bool(std::chrono::milliseconds)>;
+  /// Returns the files for a pass, in any order.
+  using ListFiles = std::function<Result<std::vector<std::filesystem::path>>()>;
 
-  explicit Scrub(std::filesystem::path storage);
+  /// `position_file` is in the storage directory, and belongs to this scrub alone.
+  Scrub(std::filesystem::path position_file, std::chrono::days period, ListFiles list_files);
 
   /// Continues the present pass, or makes a new one if that is due. It can take days.
-  void Run(UnixTime now, const Sleep& sleep);
+  Result<void> Run(UnixTime now, const Sleep& sleep);
 
  private:
   struct Position {
@@ -40,7 +44,9 @@ class Scrub {
 
   void Save() const;
 
-  const std::filesystem::path storage_;
+  const std::filesystem::path position_file_;
+  const std::chrono::seconds period_;
+  const ListFiles list_files_;
   Position position_;
 };
 

@@ -32,6 +32,11 @@ std::string ResumeValidator(const Validators& validators) {
   return validators.last_modified;
 }
 
+bool IsSameBody(const Validators& held, const Validators& offered) {
+  if (!held.etag.empty()) return held.etag == offered.etag;
+  return !held.last_modified.empty() && held.last_modified == offered.last_modified;
+}
+
 Code ToCode(int status) {
   switch (status) {
     case 404:
@@ -118,9 +123,9 @@ HttpHeaders Transfer::RequestHeaders() const {
   if (received_ > 0) {
     headers["Range"] = fmt::format("bytes={}-", received_);
     headers["If-Range"] = ResumeValidator(validators_);
-  } else if (held_) {
-    if (!held_->etag.empty()) headers["If-None-Match"] = held_->etag;
-    if (!held_->last_modified.empty()) headers["If-Modified-Since"] = held_->last_modified;
+  } else if (held_ && !held_->etag.empty()) {
+    // If-Modified-Since would hide that a server has gone back to an older file.
+    headers["If-None-Match"] = held_->etag;
   }
   return headers;
 }
@@ -142,6 +147,8 @@ bool Transfer::OnHead(const HttpHead& head) {
 bool Transfer::BeginBody(const HttpHead& head) {
   if (received_ > 0 && !StartOver()) return false;
   validators_ = {Validator(head, "etag"), Validator(head, "last-modified")};
+  not_modified_ = held_ && IsSameBody(*held_, validators_);
+  if (not_modified_) return false;
   total_ = ToNumber<std::uint64_t>(head.Header("content-length")).value_or(0);
   if (total_ > limits_.max_bytes) {
     return Refuse(Code::kTooLarge, fmt::format("its size of {} bytes exceeds the limit of {}",

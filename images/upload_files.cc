@@ -62,7 +62,7 @@ Result<void> UploadFiles::CheckRoom(const std::string& uuid, std::uint64_t size,
     return !error && space.available >= kept_free + more;
   };
   if (has_room()) return {};
-  make_room_(std::max(more, kRoomBytes));
+  make_room_(uuid, std::max(more, kRoomBytes));
   if (has_room()) return {};
   return Fail(Code::kNoCapacity,
               "not enough disk space for upload {}: the node keeps {} bytes free", uuid, kept_free);

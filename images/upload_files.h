@@ -32,9 +32,10 @@ class UploadFiles {
   using Sink = std::function<Result<void>(std::string_view bytes)>;
   using Source = std::function<Result<void>(const Sink&)>;
 
-  /// `make_room` is called with the number of bytes needed if the disk is too full.
-  UploadFiles(std::filesystem::path root, UploadLimits limits,
-              std::function<void(std::uint64_t bytes)> make_room)
+  /// It is called if the disk is too full for so many more bytes of an upload.
+  using MakeRoom = std::function<void(const std::string& uuid, std::uint64_t bytes)>;
+
+  UploadFiles(std::filesystem::path root, UploadLimits limits, MakeRoom make_room)
       : root_(std::move(root)), limits_(std::move(limits)), make_room_(std::move(make_room)) {}
 
   /// Call this once, first: creates the folder.
@@ -76,7 +77,7 @@ class UploadFiles {
 
   const std::filesystem::path root_;
   const UploadLimits limits_;
-  const std::function<void(std::uint64_t)> make_room_;
+  const MakeRoom make_room_;
   std::mutex mutex_;  // protects the map; an entry belongs to the thread that made it busy
   std::map<std::string, Running> running_;
 };

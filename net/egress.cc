@@ -88,10 +88,13 @@ Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
   return egress;
 }
 
-std::string FindDnsNic(Netlink& netlink, const Uplink& uplink) {
-  const auto server = IpAddress::Parse(uplink.dns_server);
-  const std::string nic = server ? netlink.NicTowards(*server).value_or("") : "";
-  return nic == uplink.nic || nic.starts_with(kWayOut) ? "" : nic;
+std::vector<std::string> FindDnsNics(Netlink& netlink, const Uplink& uplink) {
+  std::set<std::string> nics;
+  for (const IpAddress server : uplink.dns_servers) {
+    const std::string nic = netlink.NicTowards(server).value_or("");
+    if (!nic.empty() && nic != uplink.nic && !nic.starts_with(kWayOut)) nics.insert(nic);
+  }
+  return {nics.begin(), nics.end()};
 }
 
 Knock GuestsKnock(const WantedEgress& egress) {
@@ -115,11 +118,10 @@ Result<void> Egress::Keep(const EgressWish& wish, BootTime now) {
 }
 
 Result<void> Egress::Look(const EgressWish& wish, bool same) {
-  // Errors are ignored, because a former link may be gone.
-  if (kept_ && kept_->egress.dns_nic != wish.egress.dns_nic)
-    (void)ForwardFromDnsNic(kept_->egress, false);
+  if (kept_ && kept_->egress.dns_nics != wish.egress.dns_nics)
+    ForwardFromDnsNics(kept_->egress, false);
   if (kept_ && kept_->egress.nic != wish.egress.nic) {
-    (void)KeepAnswers(kept_->egress, {});
+    (void)KeepAnswers(kept_->egress, {});  // The former link may be gone.
     announcements_left_ = kAnnouncements;
   }
   if (wish.addresses.empty()) {
@@ -138,7 +140,7 @@ Result<void> Egress::Look(const EgressWish& wish, bool same) {
   std::set<IpAddress> answered = wish.addresses;
   if (!wish.egress.has_neighbours) std::erase_if(answered, IsPrivate);
   TRY(netlink_.Do(Forward{TRY(netlink_.FindLink(wish.egress.nic)).index}));
-  (void)ForwardFromDnsNic(wish.egress, true);  // A VPN's link may be gone for a while.
+  ForwardFromDnsNics(wish.egress, true);
   return KeepAnswers(wish.egress, answered);
 }
 
@@ -148,7 +150,7 @@ Result<void> Egress::Clear(const std::string& cluster_id, const WantedEgress& eg
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = "table ip " + SourcesTable(cluster_id);
   if (nftables.Run("list " + table)) {
-    (void)ForwardFromDnsNic(egress, false);
+    ForwardFromDnsNics(egress, false);
     TRY(nftables.Run("delete " + table));
   }
   TRY(KeepForeignRules(cluster_id, false));
@@ -164,7 +166,7 @@ Result<void> Egress::KeepRules(const EgressWish& wish) {
     // It would stay with the network that had its port, or with none. A flow from an earlier term
     // has outdated sequence numbers.
     if (flow.to.address == egress.publish_address)
-      return begins || !wish.published.contains(flow.led_to);
+      return begins || wish.published.Find(flow.led_to.port) != flow.led_to.address;
     // It began after the rules of a killed process had gone, and before its gateways had.
     return egress.masquerade && egress.floating.Contains(flow.seen_from.address) &&
            !egress.floating.Contains(flow.led_to.address);
@@ -174,11 +176,14 @@ Result<void> Egress::KeepRules(const EgressWish& wish) {
   return KeepForeignRules(wish.cluster_id, true);
 }
 
-// The answers of the DNS server need it. A router forwards from all links anyway.
-Result<void> Egress::ForwardFromDnsNic(const WantedEgress& egress, bool wanted) {
-  if (egress.router || egress.dns_nic.empty()) return {};
-  const int link = TRY(netlink_.FindLink(egress.dns_nic)).index;
-  return netlink_.Do(SetInet{link, IPV4_DEVCONF_FORWARDING, wanted ? 1U : 0U});
+// The answers of the DNS servers need it. A router forwards from all links anyway.
+void Egress::ForwardFromDnsNics(const WantedEgress& egress, bool wanted) {
+  if (egress.router) return;
+  for (const std::string& nic : egress.dns_nics) {
+    // Errors are ignored, because a VPN's link may be gone for a while.
+    if (const auto link = netlink_.FindLink(nic))
+      (void)netlink_.Do(SetInet{link->index, IPV4_DEVCONF_FORWARDING, wanted ? 1U : 0U});
+  }
 }
 
 // In one step, so that guests are never without a shield.

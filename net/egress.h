@@ -4,11 +4,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "net/netlink.h"
 #include "net/netlink_flows.h"
 #include "net/nftables.h"
 #include "net/packet_filter.h"
+#include "net/port_map.h"
 #include "net/services_spec.h"
 #include "net/uplink.h"
 #include "node/base/file_descriptor.h"
@@ -26,9 +28,8 @@ bool IsRouter();
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
                                     const Netblock& floating);
 
-/// Returns the link by which guests reach their DNS server, such as a VPN's. It is empty if they
-/// need none beside the egress NIC.
-std::string FindDnsNic(Netlink& netlink, const Uplink& uplink);
+/// Returns the links beside the egress NIC by which guests reach DNS servers, such as a VPN's.
+std::vector<std::string> FindDnsNics(Netlink& netlink, const Uplink& uplink);
 
 /// A guest's new connection to the outside, to find the rule of this host that blocks it.
 Knock GuestsKnock(const WantedEgress& egress);
@@ -43,7 +44,7 @@ struct EgressWish {
   WantedEgress egress;
   std::string rules;                  ///< net/nat_rules.h
   std::set<IpAddress> addresses;      ///< that are routed to this host
-  std::set<Endpoint> published = {};  ///< the ports of all gateways
+  PortMap<IpAddress> published = {};  ///< the gateway behind each port of the publish address
   bool operator==(const EgressWish&) const = default;
 };
 
@@ -69,7 +70,7 @@ class Egress {
  private:
   Result<void> Look(const EgressWish& wish, bool same);
   Result<void> KeepRules(const EgressWish& wish);
-  Result<void> ForwardFromDnsNic(const WantedEgress& egress, bool wanted);
+  void ForwardFromDnsNics(const WantedEgress& egress, bool wanted);
   Result<void> ReplaceRules(const std::string& rules);
   Result<void> KeepAnswers(const WantedEgress& egress, const std::set<IpAddress>& addresses);
   Result<void> Announce(const Link& nic, const std::set<IpAddress>& addresses);

@@ -6,6 +6,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <ranges>
 #include <set>
 
 #include "net/source_rules.h"
@@ -16,7 +17,7 @@ namespace sf::net {
 using nlohmann::json;
 
 constexpr std::size_t kClusterIdLetters = 8;
-/// See the chain "cap" of gateway_guard.nft.
+/// See the chain "count_flows" of gateway_guard.nft.
 constexpr int kFlowsOfShare = 128;
 constexpr int kIpAndTcpHeaderBytes = 40;
 constexpr int kIpv6AndTcpHeaderBytes = 60;
@@ -72,8 +73,9 @@ json ResumablePorts(const WaysIn& ports) {
   json resumable = json::array();
   for (const PublishedPort& port : ports.published) {
     if (ports.Floats(port.inside) || !Includes(port.protocol, Protocol::kTcp)) continue;
-    resumable.push_back(
-        {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}});
+    resumable.push_back({{"inside", ports.Guest(port.inside)},
+                         {"to", ToString(port.to)},
+                         {"port", ToString(port.port)}});
   }
   return resumable;
 }
@@ -87,7 +89,7 @@ json ClosedProtocols(const WaysIn& ports) {
   }
   json list = json::array();
   for (const auto& [port, protocol] : closed)
-    list.push_back({{"port", port}, {"protocol", ToString(protocol)}});
+    list.push_back({{"port", ToString(port)}, {"protocol", ToString(protocol)}});
   return list;
 }
 
@@ -95,25 +97,68 @@ json ClosedProtocols(const WaysIn& ports) {
 json OpenServices(const WaysIn& ports) {
   json open = json::array();
   for (const FloatingAddress& pair : ports.floating) {
-    for (const OpenPort& port : pair.open_ports) {
-      for (const Protocol one : {Protocol::kTcp, Protocol::kUdp}) {
-        if (!Includes(port.protocol, one)) continue;
-        open.push_back(
-            {{"inside", ToString(pair.inside)}, {"protocol", ToString(one)}, {"port", port.port}});
+    for (const Protocol one : {Protocol::kTcp, Protocol::kUdp}) {
+      PortMap<bool> ranges;
+      for (const OpenPort& port : pair.open_ports) {
+        if (Includes(port.protocol, one)) ranges.Add(port.port, true);
+      }
+      for (const PortRange range : std::views::keys(ranges)) {
+        open.push_back({{"inside", ToString(pair.inside)},
+                        {"protocol", ToString(one)},
+                        {"port", ToString(range)}});
       }
     }
   }
   return open;
 }
 
+/// Returns the ports of guests to which published ports lead.
+json Targets(const WaysIn& ports) {
+  std::map<IpAddress, PortMap<bool>> by_guest;
+  for (const PublishedPort& port : ports.published) by_guest[port.inside].Add(port.to, true);
+  json targets = json::array();
+  for (const auto& [guest, ranges] : by_guest) {
+    for (const PortRange range : std::views::keys(ranges))
+      targets.push_back({{"inside", ports.Guest(guest)}, {"to", ToString(range)}});
+  }
+  return targets;
+}
+
+bool HasRanges(const WaysIn& ports) {
+  return std::ranges::any_of(ports.floating, HasRange, &FloatingAddress::open_ports) ||
+         !std::ranges::all_of(ports.published, &PortRange::is_single, &PublishedPort::port);
+}
+
+/// Returns the values of the chain "publish". `leads_to` has the guests that get new connections.
+json Translations(const std::map<PortRange, json>& leads_to) {
+  json published = json::array();  // that lead to one guest
+  json spread = json::array();     // and to several
+  json ranges = json::array();     // to any number
+  for (const auto& [port, all] : leads_to) {
+    if (all.empty()) continue;
+    const json turns = {{"port", ToString(port)}, {"count", all.size()}, {"turns", all}};
+    if (!port.is_single()) {
+      ranges.push_back(turns);
+    } else if (all.size() > 1) {
+      spread.push_back(turns);
+    } else {
+      published.push_back(all[0]);
+    }
+  }
+  return {{"publishes", !published.empty()},
+          {"published", published},
+          {"spread", spread},
+          {"ranges", ranges}};
+}
+
 Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
                               const Templates& templates) {
   json guests = json::array();
-  std::map<std::uint16_t, json> leads_to;
+  std::map<PortRange, json> leads_to;
   for (const PublishedPort& port : ports.published) {
     const json guest = {{"inside", ports.Guest(port.inside)},
-                        {"to", port.to},
-                        {"port", port.port},
+                        {"to", ToString(port.to)},
+                        {"port", ToString(port.port)},
                         {"tcp", Includes(port.protocol, Protocol::kTcp)}};
     guests.push_back(guest);
     json& all = leads_to[port.port];
@@ -122,41 +167,32 @@ Result<std::string> PortRules(const NetworkId& network, const WaysIn& ports,
     all.push_back(guest);
     all.back()["number"] = all.size() - 1;
   }
-  json published = json::array();  // that lead to one guest
-  json spread = json::array();     // and to several
-  for (const auto& [port, all] : leads_to) {
-    if (all.size() > 1) {
-      spread.push_back({{"port", port}, {"count", all.size()}, {"turns", all}});
-    } else if (!all.empty()) {
-      published.push_back({{"port", port}, {"inside", all[0]["inside"]}, {"to", all[0]["to"]}});
-    }
-  }
   json guarded = json::array();
   for (const FloatingAddress& pair : ports.floating) {
     if (!pair.open_ports.empty()) guarded.push_back(ToString(pair.outside));
   }
   if (guests.empty() && guarded.empty()) return std::string();
   const json outside = ports.PortAddresses();
-  std::set<std::uint16_t> public_ports;
+  std::set<std::string> public_ports;
   for (const PublishedPort& port : ports.published) {
-    if (port.is_public) public_ports.insert(port.port);
+    if (port.is_public) public_ports.insert(ToString(port.port));
   }
-  const json values = {{"network", network.value},
-                       {"has_public", !ports.nodes.empty()},
-                       {"nodes", ports.nodes},
-                       {"public", public_ports},
-                       {"outside", outside},
-                       {"publishes", !published.empty()},
-                       {"published", published},
-                       {"spread", spread},
-                       {"floating_gateway", outside[0]},
-                       {"resumable", ResumablePorts(ports)},
-                       {"has_guests", !guests.empty()},
-                       {"guests", guests},
-                       {"guards", !guarded.empty()},
-                       {"guarded", guarded},
-                       {"open", OpenServices(ports)},
-                       {"closed", ClosedProtocols(ports)}};
+  json values = {{"network", network.value},
+                 {"has_public", !ports.nodes.empty()},
+                 {"nodes", ports.nodes},
+                 {"public", public_ports},
+                 {"outside", outside},
+                 {"has_ranges", HasRanges(ports)},
+                 {"targets", Targets(ports)},
+                 {"floating_gateway", outside[0]},
+                 {"resumable", ResumablePorts(ports)},
+                 {"has_guests", !guests.empty()},
+                 {"guests", guests},
+                 {"guards", !guarded.empty()},
+                 {"guarded", guarded},
+                 {"open", OpenServices(ports)},
+                 {"closed", ClosedProtocols(ports)}};
+  values.update(Translations(leads_to));
   return templates.Render("ports.nft", InFamily(ports.netblock6.has_value(), values));
 }
 
@@ -173,7 +209,7 @@ bool Carries(const PublishedPort& port, bool is_udp) {
 /// Whether guests of this network reach one of its public ports there.
 bool IsPublic(const WantedNetwork& network, const Endpoint& outside) {
   const auto fits = [&](const PublishedPort& port) {
-    return port.is_public && port.port == outside.port;
+    return port.is_public && port.port.Contains(outside.port);
   };
   return std::ranges::contains(network.public_addresses, outside.address) &&
          std::ranges::any_of(network.published, fits);
@@ -182,7 +218,9 @@ bool IsPublic(const WantedNetwork& network, const Endpoint& outside) {
 bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
   if (IsPublic(network, outside)) return true;
   if (outside.address == network.floating_gateway || outside.address == network.publish_address) {
-    return std::ranges::contains(network.published, outside.port, &PublishedPort::port);
+    return std::ranges::any_of(network.published, [&](const PublishedPort& port) {
+      return port.port.Contains(outside.port);
+    });
   }
   return std::ranges::contains(network.floating, outside.address, &FloatingAddress::outside);
 }
@@ -228,6 +266,7 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
   for (const std::string& name : network.reach_names) names.push_back({{"set", SetOfName(name)}});
   for (const IpAddress server : network.dns_servers) dns_servers.push_back(ToString(server));
   if (egress.publish_address) own.push_back(ToString(*egress.publish_address));
+  for (const std::string& subnet : network.node_subnets) own.push_back(subnet);
   const int shares = std::max(1, network.flows / kFlowsOfShare);
   const json values = {{"network", network.uuid.value},
                        {"mss", network.mtu - network.tunnel_overhead - kIpAndTcpHeaderBytes},
@@ -261,13 +300,14 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
 bool IsOutdatedIpv6(const WantedNetwork& network, const Ipv6Flow& flow) {
   const Ipv6Netblock netblock = network.netblock6.value_or(Ipv6Netblock());
   const auto is_called = [&](const PublishedPort& port) {
-    return port.is_public && port.port == flow.to.port;
+    return port.is_public && port.port.Contains(flow.to.port);
   };
   if (!flow.inward)
     return flow.to.address == netblock.AddressOf(network.gateway) &&
            std::ranges::any_of(network.published, is_called);
   return std::ranges::none_of(network.published, [&](const PublishedPort& port) {
-    return is_called(port) && Carries(port, flow.is_udp) && flow.led_to.port == port.to &&
+    return is_called(port) && Carries(port, flow.is_udp) &&
+           port.Leads(flow.to.port, flow.led_to.port) &&
            flow.led_to.address == netblock.AddressOf(port.inside);
   });
 }
@@ -281,8 +321,8 @@ bool IsOutdated(const WantedNetwork& network, const Flow& flow) {
   if (outside == network.floating_gateway || outside == network.publish_address ||
       (flow.inward && IsPublic(network, flow.to))) {
     const auto leads = [&](const PublishedPort& port) {
-      return port.port == flow.to.port && Carries(port, flow.is_udp) &&
-             Endpoint{port.inside, port.to} == flow.led_to;
+      return port.Leads(flow.to.port, flow.led_to.port) && Carries(port, flow.is_udp) &&
+             port.inside == flow.led_to.address;
     };
     return flow.inward && std::ranges::none_of(network.published, leads);
   }
@@ -301,6 +341,8 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
   }
   json dns_servers = json::array();
   for (const IpAddress server : shield.dns_servers) dns_servers.push_back(ToString(server));
+  json dns_nics = json::array();
+  for (const std::string& nic : egress.dns_nics) dns_nics.push_back({{"dns_nic", nic}});
   // Older copies of egress.nft use all of them.
   const json values = {{"table", RulesTable(cluster_id)},
                        {"sources_table", SourcesTable(cluster_id)},
@@ -319,8 +361,8 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
                        {"database_ports", shield.database_ports},
                        {"has_databases", !databases.empty()},
                        {"databases", databases},
-                       {"has_dns_nic", !egress.dns_nic.empty()},
-                       {"dns_nic", egress.dns_nic},
+                       {"has_dns_nic", dns_nics},
+                       {"dns_nics", dns_nics},
                        {"has_dns_servers", !dns_servers.empty()},
                        {"dns_servers", dns_servers}};
   return TRY(templates.Render("egress.nft", values)) + TRY(templates.Render("shield.nft", values));
@@ -330,22 +372,18 @@ Result<std::string> PublishRules(const std::string& cluster_id, const WantedEgre
                                  const std::vector<WantedNetwork>& networks,
                                  const Templates& templates) {
   if (!egress.publish_address || egress.nic.empty()) return std::string();
-  std::map<std::uint16_t, IpAddress> gateways;
+  PortMap<IpAddress> gateways;
   for (const WantedNetwork& network : networks) {
     if (!network.floating_gateway) continue;
     for (const PublishedPort& port : network.published) {
-      gateways.emplace(port.port, *network.floating_gateway);
+      gateways.Add(port.port, *network.floating_gateway);
     }
   }
-  json published = json::array();
-  for (const auto& [port, gateway] : gateways) {
-    published.push_back({{"port", port}, {"gateway", ToString(gateway)}});
-  }
-  return templates.Render("publish.nft", {{"table", RulesTable(cluster_id)},
-                                          {"nic", egress.nic},
-                                          {"address", ToString(*egress.publish_address)},
-                                          {"publishes", !published.empty()},
-                                          {"published", published}});
+  json values = GatewayValues(gateways);
+  values.update({{"table", RulesTable(cluster_id)},
+                 {"nic", egress.nic},
+                 {"address", ToString(*egress.publish_address)}});
+  return templates.Render("publish.nft", values);
 }
 
 Result<void> CheckNatTemplates(const Templates& templates) {
@@ -356,7 +394,8 @@ Result<void> CheckNatTemplates(const Templates& templates) {
   network.routed.emplace_back();
   TRY(GatewayRules(network, templates));
   const Shield shield{.nodes = {{}}, .databases = {{}}, .dns_servers = {{}}};
-  TRY(EgressRules("0", {.router = false, .masquerade = true, .dns_nic = "vpn"}, shield, templates));
+  TRY(EgressRules("0", {.router = false, .masquerade = true, .dns_nics = {"vpn"}}, shield,
+                  templates));
   TRY(EgressRules("0", {.router = true, .masquerade = false}, {}, templates));
   return {};
 }

@@ -2,13 +2,14 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
+#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "net/netlink_flows.h"
+#include "net/port_map.h"
 #include "net/services_spec.h"
 #include "node/base/result.h"
 #include "templates/render.h"
@@ -25,6 +26,18 @@ std::string HostTable(const std::string& cluster_id);
 
 /// Adds the words of one family to the values of a template that serves both.
 nlohmann::json InFamily(bool ipv6, nlohmann::json values);
+
+/// Returns the values by which publish.nft and public.nft lead ports to their `gateways`.
+template <class Address>
+nlohmann::json GatewayValues(const PortMap<Address>& gateways) {
+  nlohmann::json ports = nlohmann::json::array();
+  bool has_ranges = false;
+  for (const auto& [port, gateway] : gateways) {
+    ports.push_back({{"port", ToString(port)}, {"gateway", ToString(gateway)}});
+    has_ranges = has_ranges || !port.is_single();
+  }
+  return {{"ports", ports}, {"has_ports", !ports.empty()}, {"has_ranges", has_ranges}};
+}
 
 /// Rules for the gateway of `network`, for NAT and filters: gateway.nft, and if it needs that
 /// ports.nft, which operators cannot replace. It must have a floating gateway.

@@ -31,8 +31,8 @@ void PlanEntries(const NodeLink& link, const std::set<IpAddress>& peers,
 }  // namespace
 
 NodeLink NodeLink::Of(const std::string& cluster_id) {
-  constexpr std::size_t kDigestBytes = 16;
-  const Vni vni = ToNumber<Vni>(HexDigest(cluster_id, kDigestBytes).substr(0, 6), 16).value_or(0);
+  constexpr std::size_t kDigestSize = 16;
+  const Vni vni = ToNumber<Vni>(HexDigest(cluster_id, kDigestSize).substr(0, 6), 16).value_or(0);
   return {.vni = vni,
           .index = kNodeLinkIndices | static_cast<int>(vni),
           .name = fmt::format("{}n{:06x}", kWayOut, vni),

@@ -52,11 +52,10 @@ json ClusterValues(const MeshSettings& settings, const WantedPublicPorts& wanted
 
 /// Adds the values of public.nft that differ between the families.
 template <class Address>
-json WithAddresses(json values, const std::map<std::uint16_t, Address>& gateways,
-                   const std::set<Address>& nodes, const std::optional<Address>& own) {
-  values["ports"] = values["addresses"] = json::array();
-  for (const auto& [port, gateway] : gateways)
-    values["ports"].push_back({{"port", port}, {"gateway", ToString(gateway)}});
+json WithAddresses(json values, const PortMap<Address>& gateways, const std::set<Address>& nodes,
+                   const std::optional<Address>& own) {
+  values.update(GatewayValues(gateways));
+  values["addresses"] = json::array();
   for (const Address& node : nodes) values["addresses"].push_back(ToString(node));
   values["has_addresses"] = !nodes.empty();
   values["own_address"] = own ? json(ToString(*own)) : json(false);
@@ -65,15 +64,13 @@ json WithAddresses(json values, const std::map<std::uint16_t, Address>& gateways
 
 /// `own` are the addresses of this host.
 template <class Address>
-Result<void> ForgetChangedPorts(const std::map<std::uint16_t, Address>& old,
-                                const std::map<std::uint16_t, Address>& answered,
+Result<void> ForgetChangedPorts(const PortMap<Address>& old, const PortMap<Address>& answered,
                                 const std::set<Address>& own) {
   return ForgetFlows([&](const FlowOf<Address>& flow) {
-    const auto now = answered.find(flow.to.port);
-    const auto before = old.find(flow.to.port);
-    if (!flow.inward) return flow.is_udp && now != answered.end() && own.contains(flow.to.address);
-    const bool was_ours = before != old.end() && before->second == flow.led_to.address;
-    return was_ours && (now == answered.end() || now->second != before->second);
+    const auto now = answered.Find(flow.to.port);
+    const auto before = old.Find(flow.to.port);
+    if (!flow.inward) return flow.is_udp && now && own.contains(flow.to.address);
+    return before == flow.led_to.address && now != before;
   });
 }
 
@@ -107,7 +104,7 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
     return kept;
   }
   for (const std::uint16_t port : ListeningPorts()) {
-    if (wanted.gateways.contains(port)) kept.insert(port);
+    if (wanted.gateways.Overlaps(port)) kept.insert(port);
   }
   Netlink netlink = TRY(Netlink::Open());
   const auto nic = netlink.FindLink(nic_name);
@@ -134,8 +131,8 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
   TRY(netlink.Do(Forward{nic->index}));
   WantedPublicPorts answered = wanted;
   for (const std::uint16_t port : kept) {
-    answered.gateways.erase(port);
-    answered.gateways6.erase(port);
+    answered.gateways.Erase(port);
+    answered.gateways6.Erase(port);
   }
   TRY(ForgetOutdated(answered));
   if (has_peers && ipv6) TRY(RouteIpv6Into(link, netlink));
@@ -215,6 +212,16 @@ std::set<IpAddress> OwnIpv4Addresses() {
       addresses.insert(own.address);
   }
   return addresses;
+}
+
+std::set<Netblock> OwnIpv4Subnets() {
+  auto netlink = Netlink::Open();
+  if (!netlink) return {};
+  std::set<Netblock> subnets;
+  for (const LinkAddress& own : netlink->Addresses().value_or(std::vector<LinkAddress>())) {
+    if (own.address != kDummyAddress) subnets.insert(Netblock::Of(own.address, own.prefix_length));
+  }
+  return subnets;
 }
 
 }  // namespace sf::net

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "net/mesh.h"
+#include "net/port_map.h"
 #include "templates/render.h"
 
 namespace sf::net {
@@ -16,13 +16,13 @@ namespace sf::net {
 /// This node answers public ports by these values: see templates/public.nft.
 struct WantedPublicPorts {
   /// Maps each port to the floating gateway behind it.
-  std::map<std::uint16_t, IpAddress> gateways = {};
+  PortMap<IpAddress> gateways = {};
   std::set<IpAddress> addresses = {};  ///< These are the public addresses of all nodes.
   std::set<IpAddress> peers = {};  ///< These are the other nodes, by their addresses in the mesh.
   /// This peer serves the networks. It is unset if no peer does.
   std::optional<IpAddress> holder = {};
   /// These are `gateways` and `addresses` for the networks with IPv6.
-  std::map<std::uint16_t, Ipv6Address> gateways6 = {};
+  PortMap<Ipv6Address> gateways6 = {};
   std::set<Ipv6Address> addresses6 = {};
 };
 
@@ -60,5 +60,7 @@ std::optional<IpAddress> AddressOnNic(const std::string& nic, IpAddress preferre
 
 /// Returns the addresses of all links, except for loopback addresses and kDummyAddress.
 std::set<IpAddress> OwnIpv4Addresses();
+/// Returns the subnets of the addresses of all links.
+std::set<Netblock> OwnIpv4Subnets();
 
 }  // namespace sf::net

@@ -158,8 +158,7 @@ Result<ServicesFolder::Network> ServicesFolder::ReadNetwork(
   network.conf = TRY(ReadFile(FileOf(path_, uuid, "conf")));
   network.hosts = TRY(ReadFile(FileOf(path_, uuid, "hosts")));
   network.names = TRY(ReadFile(FileOf(path_, uuid, "names")));
-  // A daemon of an older release does not write this file.
-  network.local_names = ReadFile(FileOf(path_, uuid, kLocalNames)).value_or("");
+  network.local_names = TRY(ReadFile(FileOf(path_, uuid, kLocalNames)));
   if (network.wanted.floating_gateway) network.rules = TRY(ReadFile(FileOf(path_, uuid, "nft")));
   if (network.wanted.uuid != uuid) return Fail(Code::kInvalid, "it is {}", network.wanted.uuid);
   return network;

@@ -190,7 +190,7 @@ void ListFields(WantedServices& services, auto field) {
   field("floating_network", services.egress.floating, kRequired);
   field("publish_address", services.egress.publish_address);
   field("has_neighbours", services.egress.has_neighbours);
-  field("dns_nic", services.egress.dns_nic);
+  field("dns_nics", services.egress.dns_nics);
   field("networks", services.networks);
 }
 

@@ -58,13 +58,19 @@ struct FloatingAddress {
 /// Traffic to `port` of the network's floating gateway goes to port `to` of the guest at `inside`.
 /// If a port leads to several guests, they take turns.
 struct PublishedPort {
-  std::uint16_t port = 0;
+  PortRange port;
   IpAddress inside;
-  std::uint16_t to = 0;
+  PortRange to;                         ///< A range keeps its numbers.
   bool leaving = false;                 ///< gets no new connections
   bool is_public = false;               ///< The nodes answer it at their own addresses, too.
   std::optional<SourceList> from = {};  ///< none: all
   Protocol protocol = Protocol::kBoth;
+
+  /// Whether it translates the port `called` to the guest's port `reached`.
+  bool Leads(int called, int reached) const {
+    return port.Contains(called) && reached - to.first == called - port.first;
+  }
+
   auto operator<=>(const PublishedPort&) const = default;
 };
 
@@ -107,6 +113,7 @@ struct WantedNetwork {
   /// Guests reach these blocks only as far as they are part of the internet. Unlike those of
   /// `reach_blocks`, they do not open the cluster's own addresses.
   std::vector<std::string> internet_blocks = {}, internet_blocks6 = {};
+  std::vector<std::string> node_subnets = {};  ///< public, but no part of the internet
   /// The network has no floating gateway yet, but guests already learn their router. Only the
   /// daemon knows this.
   bool awaits_gateway = false;
@@ -125,7 +132,7 @@ struct WantedEgress {
   std::optional<IpAddress> publish_address = {};  ///< see WantedNetwork
   bool has_neighbours = true;  ///< false: each address of `nic` is alone in its netblock
   std::optional<Ipv6Address> address6 = {};  ///< none: IPv6 cannot leave by `nic`
-  std::string dns_nic = {};                  ///< leads to DNS_SERVER, if `nic` does not
+  std::vector<std::string> dns_nics = {};    ///< lead to the DNS servers that `nic` does not
   auto operator<=>(const WantedEgress&) const = default;
 };
 

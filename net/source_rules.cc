@@ -2,15 +2,13 @@
 #include "net/source_rules.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <utility>
 
 #include "net/nat_rules.h"
+#include "net/port_map.h"
 
 namespace sf::net {
 namespace {
@@ -73,66 +71,74 @@ json Ipv6List(const Ipv6Netblock& netblock, const WantedEgress& egress, const So
 struct Lists {
   std::map<SourceList, std::size_t> numbers;
 
-  std::size_t NumberOf(const SourceList& list) {
-    return numbers.try_emplace(list, numbers.size()).first->second;
+  std::optional<std::size_t> NumberOf(const std::optional<SourceList>& list) {
+    if (!list) return std::nullopt;
+    return numbers.try_emplace(*list, numbers.size()).first->second;
   }
+};
+
+/// The way in by which a port of a guest is reached.
+struct Service {
+  std::optional<std::size_t> list;  ///< none: anybody may connect, or another rule decides
+  bool is_in_range = false;
 };
 
 /// The keys that lead to each list. See sources.nft.
 struct Limits {
   json addresses = json::array();
-  json ports = json::array();
-  std::map<Protocol, json> services;  ///< for TCP and for UDP
+  PortMap<std::size_t> ports;
+  std::map<Protocol, std::map<IpAddress, PortMap<Service>>> services;  ///< for TCP and for UDP
   json open_guests = json::array();
-};
 
-constexpr std::array kEachProtocol = {Protocol::kTcp, Protocol::kUdp};
+  /// If several ways lead to one port of a guest, the first one decides.
+  void AddService(IpAddress guest, const OpenPort& port, std::optional<std::size_t> list) {
+    for (const Protocol one : {Protocol::kTcp, Protocol::kUdp}) {
+      if (Includes(port.protocol, one))
+        services[one][guest].Add(port.port, {list, !port.port.is_single()});
+    }
+  }
+};
 
 void AddFloatingAddresses(const WaysIn& ways, Lists& lists, Limits& limits) {
   for (const FloatingAddress& pair : ways.floating) {
-    if (!pair.from) continue;
-    const std::size_t list = lists.NumberOf(*pair.from);
-    const std::string inside = ToString(pair.inside);
-    limits.addresses.push_back({{"outside", ToString(pair.outside)}, {"list", list}});
-    if (pair.open_ports.empty()) {
-      json guest = {{"inside", inside}, {"outside", ToString(pair.outside)}, {"list", list}};
-      SetList(guest, "blocks", Texts(pair.from->ipv4));
-      limits.open_guests.push_back(std::move(guest));
-    }
-    for (const OpenPort& open : std::set(pair.open_ports.begin(), pair.open_ports.end())) {
-      for (const Protocol one : kEachProtocol) {
-        if (Includes(open.protocol, one))
-          limits.services[one].push_back({{"inside", inside}, {"port", open.port}, {"list", list}});
-      }
-    }
+    const auto list = lists.NumberOf(pair.from);
+    // A port that is named by itself keeps its stricter rule inside a range.
+    AdmittedPorts ports = Explicit(pair.open_ports);
+    std::ranges::stable_partition(ports, &PortRange::is_single, &OpenPort::port);
+    for (const OpenPort& open : ports)
+      limits.AddService(pair.inside, open, pair.open_ports.empty() ? std::nullopt : list);
+    if (!pair.from || !list) continue;
+    limits.addresses.push_back({{"outside", ToString(pair.outside)}, {"list", *list}});
+    if (!pair.open_ports.empty()) continue;
+    json guest = {
+        {"inside", ToString(pair.inside)}, {"outside", ToString(pair.outside)}, {"list", *list}};
+    SetList(guest, "blocks", Texts(pair.from->ipv4));
+    limits.open_guests.push_back(std::move(guest));
   }
-}
-
-bool IsOpenAtFloatingAddress(const WaysIn& ways, IpAddress guest, const OpenPort& port) {
-  return std::ranges::any_of(ways.floating, [&](const FloatingAddress& pair) {
-    return pair.inside == guest && LetsIn(pair.open_ports, port);
-  });
 }
 
 // A group has its port once for each member. If several ports lead to one service, ports.nft
 // resumes its connections at the first.
 void AddPublishedPorts(const WaysIn& ways, Lists& lists, Limits& limits) {
-  std::set<std::uint16_t> ports;
-  std::set<std::pair<IpAddress, OpenPort>> services;
   for (const PublishedPort& port : ways.published) {
-    if (port.from && ports.insert(port.port).second)
-      limits.ports.push_back({{"port", port.port}, {"list", lists.NumberOf(*port.from)}});
-    for (const Protocol one : kEachProtocol) {
-      const OpenPort service{port.to, one};
-      const bool resumes = Includes(port.protocol, one) &&
-                           !IsOpenAtFloatingAddress(ways, port.inside, service) &&
-                           services.emplace(port.inside, service).second;
-      if (!resumes || !port.from) continue;
-      limits.services[one].push_back({{"inside", ways.Guest(port.inside)},
-                                      {"port", port.to},
-                                      {"list", lists.NumberOf(*port.from)}});
+    const auto list = lists.NumberOf(port.from);
+    if (list) limits.ports.Add(port.port, *list);
+    limits.AddService(port.inside, {port.to, port.protocol}, list);
+  }
+}
+
+json LimitedServices(const WaysIn& ways, const std::map<IpAddress, PortMap<Service>>& by_guest) {
+  json limited = json::array();
+  for (const auto& [guest, services] : by_guest) {
+    for (const auto& [port, service] : services) {
+      if (!service.list) continue;
+      limited.push_back({{"inside", ways.Guest(guest)},
+                         {"port", ToString(port)},
+                         {"list", *service.list},
+                         {"is_in_range", service.is_in_range}});
     }
   }
+  return limited;
 }
 
 }  // namespace
@@ -167,10 +173,16 @@ Result<std::string> SourceRules(const WantedNetwork& network, const WaysIn& ways
     values["lists"].push_back(std::move(list));
   }
   SetList(values, "addresses", limits.addresses);
-  SetList(values, "ports", limits.ports);
+  json ports = json::array();
+  for (const auto& [port, list] : limits.ports)
+    ports.push_back({{"port", ToString(port)}, {"list", list}});
+  SetList(values, "ports", std::move(ports));
   values["protocols"] = json::array();
-  for (const auto& [protocol, services] : limits.services)
-    values["protocols"].push_back({{"protocol", ToString(protocol)}, {"services", services}});
+  for (const auto& [protocol, by_guest] : limits.services) {
+    const json services = LimitedServices(ways, by_guest);
+    if (!services.empty())
+      values["protocols"].push_back({{"protocol", ToString(protocol)}, {"services", services}});
+  }
   SetList(values, "open_guests", limits.open_guests);
   return templates.Render("sources.nft", InFamily(ways.netblock6.has_value(), values));
 }

@@ -29,6 +29,7 @@ sf_library(sf_daemon
   daemon/certificates.cc
   daemon/daemon.cc
   daemon/database_guard.cc
+  daemon/database_uptimes.cc
   daemon/host_hardware.cc
   daemon/host_metrics.cc
   daemon/jobs.cc

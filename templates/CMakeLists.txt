@@ -20,6 +20,7 @@ sf_embed(DashboardTexts ${dashboard} ${dashboard_paths})
 
 set(guest ${CMAKE_CURRENT_BINARY_DIR}/guest_texts.cc)
 sf_embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh
+    ${PROJECT_SOURCE_DIR}/images/machine_id.sh
     ${PROJECT_SOURCE_DIR}/images/name_servers.sh
     ${PROJECT_SOURCE_DIR}/images/rsa_host_key.sh)
 

@@ -11,7 +11,7 @@ import pytest
 
 from support.against import settings
 
-pytest_plugins = ("processor_time", "rows", "steps", "unittest_cases")
+pytest_plugins = ("processor_time", "selection", "steps", "unittest_cases")
 TESTS = pathlib.Path(__file__).resolve().parent
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 

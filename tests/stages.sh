@@ -4,55 +4,41 @@
 # ones as arguments, and runs all if it gets none.
 # shellcheck disable=SC2154  # tests/run sets the options
 
-# The group of a stage, whose members run side by side, and what it needs: needs of vagrant/require, or "compiler".
+# A stage's tier, its group, and what it needs.
+#   tier    run: in plain tests/run; ci: with --ci. The others run by name, as tests/gate does. A stage of both tiers has
+#           marks beside its cases.
+#   group   In a tier, its members run side by side.
+#   needs   those of vagrant/require, "compiler" or "micromamba"
 stage_table() {
   cat <<'TABLE'
-format         sources  packages:format program:clang-format-22
-tidy           sources  packages:tidy program:/usr/bin/python3
-build          sources  compiler
-unit           tests    compiler packages:unit program:qemu-img program:isoinfo
-sim            tests    compiler packages:unit
-host           tests    hosts compiler packages:host
-scripts        tests    hosts packages:package packages:format packages:tidy
-package        tests    hosts compiler packages:systemd
-functional     tests    hosts compiler packages:functional
-alone          -        hosts compiler packages:functional
-quickstart     -        hosts compiler packages:quickstart packages:page packages:pytest
-lint           -        apt packages:lint compiler
-cppcheck       -        packages:lint program:cppcheck
-address        -        compiler packages:unit packages:sanitizers
-release        -        compiler packages:pytest
-asan           -        compiler packages:unit packages:sanitizers
-tsan           -        compiler packages:unit packages:sanitizers
-fuzz           -        compiler packages:sanitizers
-api_fuzz       -        hosts compiler packages:sanitizers packages:pytest
-races          -        hosts compiler packages:functional
-chaos          -        hosts compiler packages:test
-upgrade        -        hosts compiler packages:test
-client         -        hosts compiler packages:test
-provider       -        hosts compiler packages:test
-restarts       -        hosts compiler packages:test
-servers        -        hosts compiler packages:test
-life           -        hosts compiler packages:test
-rotation       -        hosts compiler packages:test
-backups        -        hosts compiler packages:test
-generations    -        hosts compiler packages:test
-sick           -        hosts compiler packages:test
-monitoring     -        hosts compiler packages:test
-second_fault   -        hosts compiler packages:test
-durability     -        hosts compiler packages:test
-busy           -        hosts compiler packages:test
-machine        -        hosts compiler packages:test
-arm64          -        hosts compiler packages:test packages:arm64
-arm64_machine  -        hosts compiler packages:test packages:arm64
-vagrant        -        hosts compiler packages:test packages:vagrant
-installation   -        hosts packages:tidy packages:debian
-fresh          -        hosts packages:tidy packages:debian
-bench          -        hosts compiler packages:test packages:bench
-coverage       -        hosts compiler packages:test
-clang-tidy     -        packages:lint compiler
+format         run     sources  packages:format program:clang-format-22
+tidy           run     sources  packages:tidy program:/usr/bin/python3
+build          run,ci  sources  compiler
+unit           run     tests    compiler packages:unit program:qemu-img program:isoinfo
+sim            run     tests    compiler packages:unit
+host           run,ci  tests    hosts compiler packages:host
+scripts        ci      tests    hosts packages:package packages:format packages:tidy
+package        ci      tests    hosts compiler packages:systemd
+functional     run,ci  tests    hosts compiler packages:functional
+trixie         ci      tests    hosts micromamba packages:bootstrap
+lint           ci      tests    apt packages:lint compiler
+quickstart     -       -        hosts compiler packages:quickstart packages:page packages:pytest
+cppcheck       -       -        packages:lint program:cppcheck
+fuzz           -       -        compiler packages:sanitizers
+api_fuzz       -       -        hosts compiler packages:sanitizers packages:pytest
+races          -       -        hosts compiler packages:functional
+chaos          -       -        hosts compiler packages:test
+client         -       -        hosts compiler micromamba packages:test
+arm64          -       -        hosts compiler micromamba packages:test packages:arm64
+arm64_machine  -       -        hosts compiler micromamba packages:test packages:arm64
+vagrant        -       -        hosts compiler packages:test packages:vagrant
+installation   -       -        hosts micromamba packages:tidy packages:debian
+fresh          -       -        hosts micromamba packages:tidy packages:debian
+bench          -       -        hosts compiler packages:test packages:bench
+coverage       -       -        hosts compiler packages:test
 TABLE
 }
+has_modules() { [[ $1 =~ ^(host|package|functional|fresh|bench)$ ]]; }
 
 # ---- parts of stages -------------------------------------------------------------------------
 
@@ -115,14 +101,14 @@ run_ctest() {
     --output-junit "$(junit_file)" "${@:2}"
 }
 
-run_pytest() { SF_BUILD=$root/build/$programs sanitized pytest-3 -v --junit-xml="$(junit_file)" "$@"; }
+run_pytest() { SF_BUILD=$root/build/$preset sanitized pytest-3 -v --junit-xml="$(junit_file)" "$@"; }
 
 functional_tests() {
-  build "$programs" functional_programs && make_guests && run_pytest tests/functional "$@"
+  build "$preset" functional_programs && make_guests && run_pytest tests/functional "$@"
 }
 
 # package_tests MODULE OPTION...: they take long, so the log gets their output at once.
-package_tests() { build "$programs" deb && run_pytest --capture=no "tests/package/test_$1.py" "${@:2}"; }
+package_tests() { build "$preset" deb && run_pytest --capture=no "tests/package/test_$1.py" "${@:2}"; }
 package_script() { package_tests scripts -k "test_$1 or [$1]"; }
 
 # ---- the stages ------------------------------------------------------------------------------
@@ -131,7 +117,7 @@ package_script() { package_tests scripts -k "test_$1 or [$1]"; }
 stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-22 --dry-run -Werror; }
 
 stage_tidy() {
-  run_pytest tests/tidy/{check,tiers}_test.py
+  run_pytest tests/tidy/check_test.py
   /usr/bin/python3 -B tests/tidy/check.py
 }
 
@@ -161,7 +147,7 @@ stage_cppcheck() {
 }
 
 stage_unit() { build "$preset" unit_tests && run_ctest unit --parallel "$jobs"; }
-# Gossip in virtual time: each guarantee by itself, and then all of them with mixed faults. --long adds
+# Gossip in virtual time: each guarantee by itself, and then all of them with mixed faults. --slow adds
 # more seeds, figures, and a day of packet loss with 1000 members.
 stage_sim() {
   build "$preset" sim_tests sim_seeds
@@ -177,15 +163,7 @@ stage_sim() {
   fi
 }
 
-stage_asan() { preset=asan stage_unit; }
-stage_address() { preset=address stage_unit; }
-stage_tsan() { preset=tsan stage_unit; }
-
-# The build that users install has another compiler and the optimiser, and so other warnings.
-stage_release() {
-  if will_run functional; then build release functional_programs; fi
-  programs=release package_tests hardened
-}
+stage_trixie() { tests/trixie; }
 
 # host_cases FILTER: runs these cases of tests/host on a new host. They share servers, and therefore one process.
 host_cases() {
@@ -201,7 +179,10 @@ host_cases() {
 stage_host() {
   local name left_out='~[.]' wanted=()
   [ -n "${SF_LONG:-}" ] || left_out+='~[slow]'
-  if is_short_tier; then left_out+='~[alone]'; fi
+  case $tier in
+    run) left_out+='~[alone]~[ci]' ;;
+    ci) left_out+='~[alone][ci]' ;;
+  esac
   for name; do
     [ -e "tests/host/${name#\~}_test.cc" ] || { echo "there is no module host.$name"; return 1; }
     if [[ $name = \~* ]]; then left_out+="~[#${name#\~}_test]"; else wanted+=("[#${name}_test]"); fi
@@ -212,43 +193,19 @@ stage_host() {
 # The scripts behind the README's two commands.
 stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins,upgrade_refusal}.py tests/bench/suites_test.py; }
 
-package_modules=(versions install run cluster database power_cut report revival)
+# A module is a test_NAME.py of tests/package, or a script there. CI has the quick ones, and tests/gate_parts the others.
 stage_package() {
-  local name
-  [ $# != 0 ] || set -- "${package_modules[@]}"
+  local name status=0
+  [ $# != 0 ] || set -- versions install cluster
   for name; do
-    if [ "$name" = revival ]; then module package.revival package_script revival
-    else module "package.$name" package_tests "$name"; fi
+    if [ -e "tests/package/test_$name.py" ]; then module "package.$name" package_tests "$name" || status=1
+    else module "package.$name" package_script "$name" || status=1; fi
   done
+  return $status
 }
 
-# From the previous release, node by node; and from 0.1.0, which has the oldest files, with all daemons stopped.
-stage_upgrade() {
-  package_tests upgrade
-  package_tests closed_by_default
-  package_script rolling_upgrade
-  SF_RELEASE=ebc1711 package_tests upgrade
-  package_tests stopped_upgrade
-  package_script line
-  package_script next_debian
-}
-
-# SF_SEEDS: other lives, such as "$(seq 20)".
-stage_life() { for seed in ${SF_SEEDS:-1 2 3}; do SF_SEED=$seed package_tests life; done; }
-stage_sick() { package_tests sick; }
-stage_monitoring() { package_tests monitoring; }
-stage_second_fault() { package_tests second_fault; }
-stage_durability() { package_tests durability; }
-stage_servers() { package_script servers && package_tests reboots; }
-stage_restarts() { package_script restarts; }
-stage_backups() { package_tests backups; }
-stage_generations() { package_script generations; }
-stage_client() { build "$programs" functional_programs && package_script client; }
-stage_provider() { package_script provider; }
-stage_rotation() { package_script rotation; }
-stage_busy() { programs=release package_script busy; }
-stage_machine() { programs=release package_script machine; }
-stage_vagrant() { programs=release package_script vagrant; }
+stage_client() { build "$preset" functional_programs && package_script client; }
+stage_vagrant() { preset=release package_script vagrant; }
 stage_arm64_machine() {
   tests/arm64/cross deb && tests/guests/tiny arm64 && tests/arm64/machine build/arm64/test/shakenfist_*.deb
 }
@@ -257,7 +214,7 @@ stage_arm64_machine() {
 stage_arm64() {
   tests/arm64/cross unit
   tests/guests/tiny arm64
-  SF_LONG=1 functional_tests --row=test_arm64
+  SF_LONG=1 functional_tests --only=test_arm64
 }
 
 # The test has no network, so it cannot fetch the guest's kernel.
@@ -270,46 +227,40 @@ stage_installation() { run_pytest --capture=no tests/package/test_scripts.py::te
 
 # pytest exits with 5 if no case is selected. tests/run fails the stage if none has run at all.
 stage_functional() {
-  local file status=0 workers
+  local file status=0 workers marks='not alone'
+  case $tier in
+    run) marks+=' and not slow and not gate and core' ;;
+    ci) marks+=' and not slow and not gate and not core' ;;
+  esac
   if [[ $# = 1 && $1 = *test_* ]]; then workers=0; else workers=$(lanes); fi
-  functional_tests "${@/#/--row=}" -m 'not alone' -n "$workers" --dist loadfile --max-worker-restart 0 ||
+  functional_tests "${@/#/--only=}" -m "$marks" -n "$workers" --dist loadfile --max-worker-restart 0 ||
     [ $? = 5 ] || status=1
-  if is_short_tier; then return $status; fi
-  # The slow ones among these make large beds, so each module gets a new process.
-  for file in $(pytest-3 tests/functional "${@/#/--row=}" -m alone --collect-only -qq | grep -oP '^\S+(?=: \d+$)'); do
-    SF_LANE=alone functional_tests "${@/#/--row=}" -m alone -k "${file##*/}" || status=1
+  [ -z "$tier" ] || return $status
+  # Some of these make large beds, so each module gets a new process.
+  marks=alone
+  [ -n "${SF_LONG-}" ] || marks+=' and not slow'
+  for file in $(pytest-3 tests/functional "${@/#/--only=}" -m "$marks" --collect-only -qq | grep -oP '^\S+(?=: \d+$)'); do
+    SF_LANE=alone functional_tests "${@/#/--only=}" -m "$marks" -k "${file##*/}" || status=1
   done
   return $status
 }
 
-# The tests of promised times.
-stage_alone() {
-  (host_cases '[alone]~[slow]')
-  "$hosts" down
-  SF_LANE=alone functional_tests -m alone
-}
-
 # Sends random requests to every route of a node with sanitizers. A finding ends the node.
-stage_api_fuzz() { build asan sf-node && programs=asan run_pytest tests/functional/api/fuzz_api.py; }
+stage_api_fuzz() { build asan sf-node && preset=asan run_pytest tests/functional/api/fuzz_api.py; }
 
 # Runs the random histories on daemons that delay their commits and reads, and drop hints.
 stage_races() {
   export SF_RACE_SEED=${SF_RACE_SEED:-$RANDOM} SF_STEPS=${SF_STEPS:-500}
   echo "SF_RACE_SEED=$SF_RACE_SEED"
-  functional_tests --row=test_{model,bytes,lab_histories,next_call} -n 4 --dist loadfile --timeout 7200
+  functional_tests --only=test_{model,bytes,lab_histories,next_call} -n 4 --dist loadfile --timeout 7200
 }
 
 # Checks that no acknowledged change is lost, whatever fails. Without a time, it runs one round with a fixed
 # seed, so that a failure is due to a change of the code. With a time, seeds are new.
 stage_chaos() {
-  build "$programs" sf-node sf
+  build "$preset" sf-node sf
   [ -n "$chaos_seconds" ] || export SF_SEED=${SF_SEED:-1}
   SF_CHAOS_SECONDS=$chaos_seconds run_pytest --capture=no --timeout $((chaos_seconds + 3600)) tests/chaos
-}
-
-stage_clang-tidy() {
-  configure dev
-  sources '*.cc' | xargs -r -n 1 -P "$jobs" clang-tidy-22 -p build/dev --quiet
 }
 
 # Only counts tests that take seconds. The functional tests cover more, but are not counted here.
@@ -327,17 +278,18 @@ stage_coverage() {
 }
 
 # Builds everything anew, without the compiler cache.
-fresh_modules=(trixie bookworm)
 stage_fresh() {
   local suite
-  [ $# != 0 ] || set -- "${fresh_modules[@]}"
+  [ $# != 0 ] || set -- trixie bookworm
   for suite; do module "fresh.$suite" tests/fresh "$suite"; done
 }
 
 # A suite is an executable of tests/bench. It writes its rows to the file in its argument.
 stage_bench() {
   local suite name
-  for name; do grep -q "^bench\.$name " tests/tiers || { echo "there is no suite '$name'"; return 1; }; done
+  for name; do
+    [[ -x tests/bench/$name || -x tests/bench/$name.py ]] || { echo "there is no suite '$name'"; return 1; }
+  done
   run_pytest tests/bench/gossip_goals_test.py
   build release deb bench sim_tests host_tests
   [ -z "$beside" ] || build_beside

@@ -3,9 +3,9 @@
 # Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat, and no
 # package is ever removed.
 #
-#   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
+#   provision.sh packages [GROUP...]   print the packages of these groups: client, build, clang, run, page, package,
 #                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++;
-#                                      and of their parts: clang, hosts, format, tidy, unit, sanitizers, host,
+#                                      and of their parts: hosts, format, tidy, unit, sanitizers, host,
 #                                      functional, pytest, mariadb, bootstrap, debian, systemd
 #   provision.sh missing [GROUP...]    print those that are not installed; any Docker counts as Debian's
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
@@ -54,7 +54,7 @@ is_amd64() { [ "${SF_ARCHITECTURE:-$(dpkg --print-architecture)}" = amd64 ]; }
 # The only list of Debian packages in this repository.
 packages() {
   local group
-  [ $# -gt 0 ] || set -- build run page package quickstart test
+  [ $# -gt 0 ] || set -- build clang run page package quickstart test
   for group; do
     case $group in
       # To build only sf. vagrant/toolchain adds a newer GCC and CMake, where those of Debian are too old.
@@ -93,7 +93,7 @@ LIST
         dpkg-dev file help2man
 LIST
       ;;
-      quickstart) packages clang hosts && echo slirp4netns ;;
+      quickstart) packages hosts && echo slirp4netns ;;
       # For the quick build.
       clang) printf '%s\n' clang-22 lld-22 ;;
       # For several hosts on one machine, and the small guest.
@@ -127,7 +127,7 @@ LIST
         # The tests of the page are skipped without it. Ubuntu has only a snap.
         if_exists chromium
         printf '%s\n' python3-hypothesis python3-pytest-xdist python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
-        printf '%s\n' python3-aiosmtpd libfaketime bindfs rust-coreutils xfsprogs
+        printf '%s\n' python3-aiosmtpd libfaketime restic bindfs rust-coreutils xfsprogs
       ;;
       # The machine's own server, which no node needs. The tests use its service, and its scripts for Galera.
       mariadb) printf '%s\n' mariadb-server mariadb-client ;;

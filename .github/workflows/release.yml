@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The version of a package has the number of commits.
-      - uses: mamba-org/setup-micromamba@v2 # for vagrant/toolchain
+      - uses: mamba-org/setup-micromamba@v3 # for vagrant/toolchain
         with:
           init-shell: none
       - run: node/package/release build "$GITHUB_REF_NAME" build/packages

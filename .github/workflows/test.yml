@@ -14,14 +14,14 @@ jobs:
     timeout-minutes: 90
     strategy:
       matrix:
-        stages: ["format,tidy,unit,sim", lint, release]
+        stages: ["format,tidy,unit,sim", lint, "build --optimised"]
     env:
       SF_WERROR: "ON"
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The linter reads the history.
-      - uses: mamba-org/setup-micromamba@v2 # for vagrant/toolchain
+      - uses: mamba-org/setup-micromamba@v3 # for vagrant/toolchain
         with:
           init-shell: none
       - run: tests/run --no-skips --only ${{ matrix.stages }}

@@ -40,7 +40,7 @@ PORTS = "/sys/class/virtio-ports"
 CLOUD_INIT = "/run/cloud-init"
 # This file has the hash of the instance's password, but only at its first boot.
 FIRST_PASSWORD = "/run/sf-first-password"
-# This file exists in a member of a group, until the agent has started the login user's systemd.
+# This file exists in a member of a group, until the agent begins to prepare for a job.
 START_USER_MANAGER = "/run/sf-start-user-manager"
 PAM_SYSTEMD = ("/usr/lib*/security/pam_systemd.so", "/lib/*-linux-gnu/security/pam_systemd.so")
 # cloud-init has such a folder for each instance, so an instance from a snapshot chooses its own user.
@@ -48,6 +48,9 @@ LOGIN_USER = "/var/lib/cloud/instance/sf-login-user"
 HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
 INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runlevels/*/sf-agent*")
 COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+# This starts the programs that a job needs for its login, its copies and its streams, and changes nothing.
+WARM_UP = """bash -c :; tar -cf - /dev/null | tar -tf -; dd if=/dev/zero count=1
+mkdir --help; mkfifo --help; rm --help"""
 
 # The result and warnings of cloud-init, and the login user, once the boot has ended. A full disk cannot keep them.
 settled: dict = {}
@@ -156,6 +159,14 @@ def start_user_manager(user: str) -> None:
         unit = f"user@{uid}.service"
         subprocess.call(f"systemctl start {unit} || systemctl reset-failed {unit}", shell=True,
                         env={"PATH": COMMAND_PATH})
+
+
+def prepare_for_job(user: str) -> None:
+    """The first start of a program is slow: the guest reads it from the disk, and an emulator must translate it."""
+    import subprocess  # See Command.run().
+    start_user_manager(user)
+    subprocess.call(WARM_UP, shell=True, env={"PATH": COMMAND_PATH},
+                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def boot_time() -> int:
@@ -396,7 +407,7 @@ class Agent:
             give_first_password(user)
             if os.path.exists(START_USER_MANAGER):
                 os.unlink(START_USER_MANAGER)
-                threading.Thread(target=start_user_manager, args=(user,), daemon=True).start()
+                threading.Thread(target=prepare_for_job, args=(user,), daemon=True).start()
         self.send("is-system-running-response", request, system_boot_time=boot_time(), **self.reported)
 
     def environment(self) -> dict:

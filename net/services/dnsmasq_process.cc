@@ -30,8 +30,10 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
       // Otherwise it asks other servers for a guest's IPv6 address. Without such servers it
       // refuses the query, and then musl does not find the IPv4 address either.
       "--domain-needed",
-      // A clone has the machine ID of its source, and so the same client ID. They would take the
-      // lease from each other.
+      // As on the host, a later server is only a fallback, because it may not know internal names.
+      "--strict-order",
+      // A clone boots with the machine ID of its source, and so the same client ID. They would take
+      // the lease from each other.
       "--dhcp-ignore-clid",
       fmt::format("--servers-file={}", folder.LocalNamesFile(network.uuid).string())};
   // Only an answer from outside opens its addresses, and a node that takes over has seen none. So

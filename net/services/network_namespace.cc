@@ -13,14 +13,14 @@
 namespace sf::net {
 namespace {
 
-std::string Reason() { return std::generic_category().message(errno); }
+std::string LastError() { return std::generic_category().message(errno); }
 
 }  // namespace
 
 Result<FileDescriptor> OpenOwnNamespace() {
   FileDescriptor opened(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
   if (opened.get() < 0)
-    return Fail(Code::kInternal, "cannot open a network namespace: {}", Reason());
+    return Fail(Code::kInternal, "cannot open a network namespace: {}", LastError());
   return opened;
 }
 
@@ -33,7 +33,7 @@ Result<void> Home::Enter(const FileDescriptor& other) {
     away_ = true;
     return {};
   }
-  return Fail(Code::kInternal, "cannot enter a network namespace: {}", Reason());
+  return Fail(Code::kInternal, "cannot enter a network namespace: {}", LastError());
 }
 
 Result<void> Home::EnterNew() {
@@ -41,7 +41,7 @@ Result<void> Home::EnterNew() {
     away_ = true;
     return {};
   }
-  return Fail(Code::kInternal, "cannot create a network namespace: {}", Reason());
+  return Fail(Code::kInternal, "cannot create a network namespace: {}", LastError());
 }
 
 Result<std::string> Ping(const FileDescriptor& inside, const std::string& address) {

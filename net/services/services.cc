@@ -231,7 +231,7 @@ void Services::KeepEgress(BootTime now) {
     wish.addresses.merge(served.outside());
     const auto gateway = served.wanted().floating_gateway.value_or(IpAddress());
     for (const PublishedPort& port : served.wanted().published)
-      wish.published.insert({gateway, port.port});
+      wish.published.Add(port.port, gateway);
   }
   const auto kept = egress_.Keep(wish, now);
   std::string error = kept ? "" : kept.error().message;

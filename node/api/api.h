@@ -54,6 +54,10 @@ struct ApiOptions {
   /// The output of ping(8) for an address, run on this node inside a network that it serves.
   std::function<Result<std::vector<std::string>>(const NetworkId&, const std::string&)> ping = {};
   Streams::Connect connect = {};  ///< to a guest in a network that this node serves
+  /// Returns a file of an instance for the node to which it is moving: see reconcile::MoveSender.
+  std::function<Result<http::BodyStream>(const NodeId&, const InstanceId&, const std::string& move,
+                                         const std::string& file)>
+      moving_file = {};
   const compute::UsageHistory& usage;
   /// Figures of this node's processes, by name.
   std::function<Result<std::map<std::string, double>>()> processes = {};

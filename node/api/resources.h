@@ -108,8 +108,9 @@ void AddRoutes(RouteTable& table);
 }  // namespace groups
 namespace instances {
 void AddRoutes(RouteTable& table);
-/// Finds the caller's instance {ref}, which is a UUID or a name. Returns kNotFound also for an
-/// instance of others, to hide that it exists. Returns kInvalid if the name is not unique.
+/// Finds the caller's instance {ref}, which is a UUID, a name, or current:UUID. Returns kNotFound
+/// also for an instance of others, to hide that it exists. Returns kInvalid if the name is not
+/// unique.
 Result<Instance> Resolve(Context& api, const Call& call);
 Result<NodeId> Host(Context& api, const Call& call);  ///< Returns the node of that instance.
 /// Answers as `create` does, or with the instance that an earlier call with the same
@@ -155,7 +156,9 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6);
 /// the gateway of `network`.
 PortView Describe(Context& api, const PublishedPort& port, const Network& network);
 /// Returns the fields of this one of the `ports`, or null.
-nlohmann::json FindPort(const std::vector<PublishedPort>& ports, int port);
+nlohmann::json FindPort(const std::vector<PublishedPort>& ports, PortRange port);
+/// Returns the ports of its group that lead to `instance`.
+std::vector<InstancePortView> OfGroup(Context& api, const Instance& instance);
 void AddRoutes(RouteTable& table);
 }  // namespace ports
 namespace restore {

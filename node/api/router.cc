@@ -158,9 +158,7 @@ bool Router::StreamsBody(const http::Request& request) const {
 }
 
 Result<http::Response> Router::Dispatch(const http::Request& request, Routing& routing) const {
-  std::vector<std::string> path = TRY(SplitPath(request.path));
-  // The manual of 0.6.0 tells programs to send this prefix, which changes nothing.
-  if (!path.empty() && path.front() == "v2") path.erase(path.begin());
+  const std::vector<std::string> path = TRY(SplitPath(request.path));
   std::set<std::string_view> allowed;
   for (const auto& [route, segments, handler] : entries_) {
     const bool raw = route.endpoint.form == Form::kBytes;
@@ -281,12 +279,13 @@ http::Response FromRows(const Call& call, std::string body) {
 }
 
 // Fresh memory for a long list would cost more than all else.
-http::Response FromTexts(const Call& call, std::vector<const std::string*> texts) {
+http::Response FromTexts(const Call& call, std::vector<const std::string*> texts,
+                         std::shared_ptr<const std::deque<std::string>> others) {
   constexpr std::size_t kShort = 64 << 10;
   http::BodyParts list;
   list.bytes = texts.empty() ? 2 : texts.size() + 1;
   for (const std::string* text : texts) list.bytes += text->size();
-  list.append = [picture = call.rows.picture, texts = std::move(texts),
+  list.append = [picture = call.rows.picture, texts = std::move(texts), others = std::move(others),
                  next = std::size_t{0}](std::string& body) mutable {
     body += next == 0 ? '[' : ',';
     if (next < texts.size()) body += *texts[next++];

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -60,8 +62,9 @@ auto ListRows(const Call& call, const Table& table, Filter filter, const Owners&
   return all;
 }
 
-/// Returns a 200 with the list of `texts`, which the picture of `call` owns.
-http::Response FromTexts(const Call& call, std::vector<const std::string*> texts);
+/// Returns a 200 with the list of `texts`, which the picture of `call` or `others` owns.
+http::Response FromTexts(const Call& call, std::vector<const std::string*> texts,
+                         std::shared_ptr<const std::deque<std::string>> others);
 
 /// An ETag for the answer to `call`: another one after each change of a row. Empty while the rows
 /// may be out of date.
@@ -75,20 +78,37 @@ const std::string& ViewText(const store::Kept<Record>& kept) {
   return kept.Text([](const Record& record) { return JsonText(ToApi(View(record))); });
 }
 
-/// A 200 with the list of matching records of `owners` in `table`.
+/// Returns the views of `records`. See AnswerWithAll() for `live_view`.
+template <class Record>
+nlohmann::json LiveViews(const std::vector<Record>& records, const auto& live_view) {
+  auto list = nlohmann::json::array();
+  for (const Record& record : records) {
+    nlohmann::json live = live_view(record);
+    list.push_back(live.is_null() ? ToApi(View(record)) : std::move(live));
+  }
+  return list;
+}
+
+/// A 200 with the list of matching records of `owners` in `table`. If the view of a record depends
+/// on other rows, so that its text cannot be cached, `live_view` returns it, and otherwise null.
 template <class Table, class Filter>
 Result<http::Response> AnswerWithAll(const Call& call, const Table& table, Filter filter,
-                                     const Owners& owners) {
+                                     const Owners& owners, const auto& live_view) {
   if (!AreInPicture(call, filter))
-    return FromRows(call, ToApi(ViewAll(TRY(ListRows(call, table, filter, owners)))));
+    return FromRows(call, LiveViews(TRY(ListRows(call, table, filter, owners)), live_view));
   const std::string tag = TagOf(call);
   if (call.request.HasCached(tag)) return NotModified(tag);
   std::vector<const std::string*> texts;
+  const auto live_texts = std::make_shared<std::deque<std::string>>();
   for (const std::optional<NamespaceId>& owner : owners) {
     filter.name_space = owner;
-    for (const auto* kept : call.rows.picture->List(filter)) texts.push_back(&ViewText(*kept));
+    for (const auto* kept : call.rows.picture->List(filter)) {
+      const nlohmann::json live = live_view(*kept);
+      texts.push_back(live.is_null() ? &ViewText(*kept)
+                                     : &live_texts->emplace_back(JsonText(live)));
+    }
   }
-  http::Response response = FromTexts(call, std::move(texts));
+  http::Response response = FromTexts(call, std::move(texts), live_texts);
   if (!tag.empty()) response.headers.emplace_back("ETag", tag);
   return response;
 }

@@ -68,6 +68,18 @@ std::optional<LoginView> ToView(const LoginFacts& login, PowerState power_state)
       .error = runs && login.boot == BootState::kComplete ? IfSet(login.error) : std::nullopt};
 }
 
+std::optional<RestartView> ViewOfRestart(const Instance& instance) {
+  if (!instance.restart || IsEnding(instance.state)) return std::nullopt;
+  const Restart& restart = *instance.restart;
+  return RestartView{.state = restart.state,
+                     .node = restart.node.value,
+                     .differences = ReadAnswer<std::vector<Difference>>(restart.differences)
+                                        .value_or(std::vector<Difference>()),
+                     .copied_bytes = restart.copied_bytes,
+                     .total_bytes = restart.total_bytes,
+                     .error = IfSet(restart.error)};
+}
+
 }  // namespace
 
 InterfaceView View(const Interface& interface) {
@@ -76,6 +88,7 @@ InterfaceView View(const Interface& interface) {
           .network_uuid = interface.network.value,
           .instance_uuid = interface.instance.value,
           .mac = interface.mac,
+          .is_mac_chosen = interface.is_mac_chosen,
           .ipv4 = IfSet(interface.ipv4),
           .ipv6 = ipv6 ? std::optional(ToString(*ipv6)) : std::nullopt,
           .order = interface.order,
@@ -93,6 +106,7 @@ InstanceView View(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
   InstanceView view;
   static_cast<InstanceSettings&>(view) = static_cast<const InstanceSettings&>(spec);
+  view.spare_disk_gb = spec.SpareGbFor(spec.spare_disk_gb);
   view.uuid = instance.uuid.value;
   view.name = spec.name;
   view.name_space = spec.name_space.value;
@@ -117,7 +131,7 @@ InstanceView View(const Instance& instance) {
   view.status = StatusOf(view.state, view.power_state, !instance.error_message.empty());
   view.error_message = IfSet(instance.error_message);
   view.delete_after_s = LifetimeOf(instance);
-  view.delete_at = IfSet(instance.delete_at);
+  view.delete_at = IfSet(DeletionTimeOf(instance));
   view.lease = instance.leased;
   view.console_port = IfSet(instance.console_port);
   view.vdi_port = IfSet(instance.vdi_port);
@@ -126,16 +140,19 @@ InstanceView View(const Instance& instance) {
   view.requested_placement = IfSet(spec.placed_on.value_or(NodeId()).value);
   view.group_uuid = IfSet(instance.member.group.value);
   view.replaces = IfSet(spec.replaces.value);
-  if (!IsEnding(instance.state)) view.undo_until = IfSet(instance.undo.until);
+  view.undo_until = IfSet(instance.undo_until);
   view.waits_for_node = IfSet(instance.waits_for_node.value);
   const Creation creation = CreationOf(instance);
   view.created_at = IfSet(creation.at);
   view.created_by = IfSet(creation.by);
   view.stop_at = IfSet(StopTimeOf(instance));
+  view.restart = ViewOfRestart(instance);
+  for (const InstanceId& id : spec.former_uuids) view.former_uuids.push_back(id.value);
   if (const auto& schedule = instance.snapshots; schedule && !IsEnding(instance.state)) {
     view.snapshots = {.name = schedule->name,
                       .every_s = schedule->every_s,
                       .keep = schedule->keep,
+                      .at = schedule->TextOfAt(),
                       .last_at = IfSet(schedule->last_at),
                       .next_at = schedule->NextAt(),
                       .error = IfSet(schedule->error)};
@@ -164,6 +181,8 @@ GroupView View(const Group& group) {
   view.surge = group.surge;
   view.instance = group.wanted;
   view.instance.erase(kRevision);
+  view.previous_instance = group.previous;
+  if (view.previous_instance.is_object()) view.previous_instance.erase(kRevision);
   view.published = group.published;
   view.problem = IfSet(group.problem);
   view.metadata = group.metadata;
@@ -214,7 +233,8 @@ VersionView View(const ArtifactVersion& version) {
           .depends_on = IfSet(blob.depends_on.value),
           .is_difference = blob.is_difference,
           .instances = version.instances,
-          .missing = blob.is_missing};
+          .missing = blob.is_missing,
+          .flushed = blob.flushed};
 }
 
 ArtifactView View(const Artifact& artifact) {
@@ -290,6 +310,7 @@ NamespaceView View(const Namespace& space) {
                      .keys_created_at = space.keys_created_at,
                      .trust = {{kSystemNamespace.value}},
                      .limits = space.limits,
+                     .nested_virtualization = space.nested_virtualization,
                      .reach = ReachView(space.reach),
                      .public_ports = IfSet(space.public_ports),
                      .stop_after = IfSet(space.stop_after_s),

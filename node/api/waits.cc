@@ -14,6 +14,7 @@
 #include "node/api/query_options.h"
 #include "node/base/json_text.h"
 #include "node/http/deferred.h"
+#include "node/types/change.h"
 #include "node/types/error.h"
 #include "node/types/event.h"
 #include "node/types/group.h"
@@ -30,6 +31,7 @@ using nlohmann::json;
 constexpr std::chrono::milliseconds kPollPause{25};
 /// Followers of events wait all day, so only every fourth poll looks for events.
 constexpr std::uint64_t kRoundsPerEventPoll = 4;
+constexpr std::uint64_t kRoundsPerRetry = 20;
 
 json ObjectIn(const http::Response& response) {
   return json::parse(response.body, nullptr, /*allow_exceptions=*/false);
@@ -52,6 +54,8 @@ bool IsUnfinished(PowerState state) {
   return state == PowerState::kOn || state == PowerState::kPaused;
 }
 
+bool IsUnfinished(RestartState state) { return state < RestartState::kFailed; }
+
 bool IsNotOff(const json& instance) {
   const auto power = FromName<PowerState>(TextAt(instance, "power_state"));
   return TextAt(instance, "state") == ToString(InstanceState::kCreated) && power &&
@@ -66,6 +70,11 @@ template <class State>
 bool IsUnfinishedAs(const json& object) {
   const auto state = FromName<State>(TextAt(object, "state"));
   return state && IsUnfinished(*state);
+}
+
+bool IsBuildingOrRestarting(const json& instance) {
+  return IsUnfinishedAs<InstanceState>(instance) ||
+         (IsGiven(instance, "restart") && IsUnfinishedAs<RestartState>(instance.at("restart")));
 }
 
 bool HasStaleWarning(const http::Response& response) {
@@ -89,7 +98,11 @@ class Waits::Round {
   Round(const Waits& waits, std::uint64_t number) : waits_(waits), number_(number) {}
 
   bool IsInstanceChanging(const std::string& uuid) {
-    return Holds(uuid, [](const Instance& instance) { return IsUnfinished(instance.state); });
+    return Holds(uuid, [](const Instance& instance) {
+      return IsUnfinished(instance.state) ||
+             (instance.state == InstanceState::kCreated && instance.restart &&
+              IsUnfinished(instance.restart->state));
+    });
   }
 
   bool IsInstanceRunning(const std::string& uuid) {
@@ -139,6 +152,8 @@ class Waits::Round {
     return last && *last <= PositionOf(cursor);
   }
 
+  bool IsTooSoonToRetry(const std::string& /*key*/) { return number_ % kRoundsPerRetry != 0; }
+
  private:
   bool ReadRows() {
     if (!std::exchange(has_tried_rows_, true) && waits_.rows_.Fresh()) rows_ = waits_.rows_.Last();
@@ -169,7 +184,7 @@ struct Waits::Kind {
 
   static const Kind& Of(const Route& route) {
     static const auto kinds = std::to_array<Kind>({
-        {ShapeOf<InstanceView>(), IsUnfinishedAs<InstanceState>, "uuid", "/instances/{}",
+        {ShapeOf<InstanceView>(), IsBuildingOrRestarting, "uuid", "/instances/{}",
          &Round::IsInstanceChanging},
         {ShapeOf<void>(), IsNotOff, "uuid", "/instances/{}", &Round::IsInstanceRunning},
         {ShapeOf<NetworkView>(), IsUnfinishedAs<NetworkState>, "uuid", "/networks/{}",
@@ -180,6 +195,8 @@ struct Waits::Kind {
         {ShapeOf<NamedSnapshotView>(), IsUnfinishedAs<SnapshotState>, "instance_uuid",
          "/instances/{}/named-snapshots", &Round::IsSnapshotRunning},
         {ShapeOf<EventView>(), IsEmptyPage, "cursor", "/events", &Round::HasNoEventAfter},
+        {ShapeOf<ChangeView>(), [](const json&) { return false; }, "", "",
+         &Round::IsTooSoonToRetry},
     });
     const Shape* const answer =
         route.answer->kind == Shape::Kind::kList ? route.answer->parts.at(0) : route.answer;
@@ -211,6 +228,11 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
   http::Response Begin(http::Response first) {
     if (TextAt(ObjectIn(first), "reason") == ToString(Reason::kAgentNotReady))
       return AwaitAgent(std::move(first));
+    // An update is refused until its images are checked. It is safe to repeat.
+    if (kind_.answer == ShapeOf<ChangeView>()) {
+      if (TextAt(ObjectIn(first), "reason") != ToString(Reason::kNotReady)) return first;
+      return Defer(std::move(first), {kind_.goes_on, ""});
+    }
     // A power request has no object in its response.
     if (first.status == 200 && kind_.answer == ShapeOf<void>()) {
       const http::Response instance =
@@ -221,6 +243,8 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
   }
 
   http::Response Resume(bool is_last) override {
+    if (kind_.answer == ShapeOf<ChangeView>())
+      return is_last ? first_ : Begin(waits_.router_.HandleAs(caller_, request_));
     if (awaits_agent_) {
       awaits_agent_ = false;
       return is_last ? first_ : AwaitObject(waits_.router_.HandleAs(caller_, request_));
@@ -230,8 +254,13 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
     const bool is_change = request_.method != endpoints::kGet;
     if (is_change && object.is_array()) object = SnapshotIn(object);
     if (!is_last && IsEmptyPage(object)) return AwaitEvents(std::move(present));
-    if (!is_last && (present.status >= 500 || kind_.FindUnfinished(object) != nullptr))
+    const json* const unfinished = kind_.FindUnfinished(object);
+    if (!is_last && (present.status >= 500 || unfinished != nullptr)) {
+      // A restart gives its instance another UUID.
+      if (unfinished != nullptr)
+        waits_.Watch(*this, {kind_.goes_on, TextAt(*unfinished, kind_.key)});
       return {.deferred = shared_from_this()};
+    }
     if (!is_change) return present;
     // The change was made, and an error would make the client repeat it.
     if (present.status != 200 || object.is_null()) return first_;

@@ -14,10 +14,12 @@ inline constexpr std::string_view kNotFoundText = "not found";
 /// `agent_state` begins with it if the agent accepts operations.
 inline constexpr std::string_view kAgentReady = "ready";
 
-// Release 0.6.0 writes and reads these in rows, streams and files that have no other field.
+// Nodes and sf write and read these in rows, streams and files that have no other field.
 
 /// An `error_message` with this beginning is no failure: the node keeps trying, and then clears it.
 inline constexpr std::string_view kNoProgressOnNode = "no progress on node ";
+/// After a disaster recovery, an `error_message` begins with this, the name of a node and a colon.
+inline constexpr std::string_view kDisksLostWithNode = "its disks were lost with node ";
 /// A stream to a guest ends with this text.
 inline constexpr std::string_view kNoWayToLan =
     "the network node has neither the LAN's bridge nor a route to it";

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/netblock.h"
 
+#include <algorithm>
+
 #include "node/base/address_block.h"
 #include "node/base/check.h"
 
@@ -48,10 +50,28 @@ Result<Netblock> Netblock::Parse(std::string_view text) {
   return netblock;
 }
 
-Netblock Netblock::Of(IpAddress address) {
+Netblock Netblock::Of(IpAddress address, int prefix_length) {
   Netblock netblock;
-  netblock.network_ = address;
+  netblock.network_ = {address.value & Mask(prefix_length)};
+  netblock.prefix_length_ = prefix_length;
   return netblock;
+}
+
+std::vector<Netblock> Netblock::Without(const std::vector<Netblock>& others) const {
+  std::vector<Netblock> left, pending = {*this};
+  while (!pending.empty()) {
+    const Netblock block = pending.back();
+    pending.pop_back();
+    const auto other =
+        std::ranges::find_if(others, [&block](const Netblock& one) { return one.Overlaps(block); });
+    if (other == others.end()) {
+      left.push_back(block);
+    } else if (other->size() < block.size()) {
+      pending.push_back(Of(block.broadcast(), block.prefix_length_ + 1));
+      pending.push_back(Of(block.network_, block.prefix_length_ + 1));
+    }
+  }
+  return left;
 }
 
 IpAddress Netblock::netmask() const { return {Mask(prefix_length_)}; }
@@ -93,6 +113,12 @@ bool IsPrivate(IpAddress address) {
 std::string ToString(IpAddress address) {
   return fmt::format("{}.{}.{}.{}", address.value >> 24, address.value >> 16 & 0xff,
                      address.value >> 8 & 0xff, address.value & 0xff);
+}
+
+std::string ToString(const std::vector<IpAddress>& addresses) {
+  std::string text;
+  for (const IpAddress address : addresses) text += (text.empty() ? "" : ",") + ToString(address);
+  return text;
 }
 
 std::string ToString(const Netblock& netblock) {

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/base/result.h"
 
@@ -28,7 +29,8 @@ class Netblock {
 
   /// kInvalid if it is not a netblock, also if bits after the prefix are set.
   static Result<Netblock> Parse(std::string_view text);
-  static Netblock Of(IpAddress address);  ///< a /32 with this address
+  /// Returns the block of this size that contains the address.
+  static Netblock Of(IpAddress address, int prefix_length = 32);
 
   IpAddress network() const { return network_; }
   int prefix_length() const { return prefix_length_; }
@@ -40,6 +42,8 @@ class Netblock {
 
   bool Contains(IpAddress address) const;
   bool Overlaps(const Netblock& other) const;
+  /// Returns the fewest blocks that have its addresses, except those in `others`.
+  std::vector<Netblock> Without(const std::vector<Netblock>& others) const;
   /// The n-th address, counted from 0, the network's own. n must be less than size().
   IpAddress At(std::uint64_t n) const;
   /// Whether an instance may have it: it is in the block, and is not the address of the network,
@@ -59,6 +63,7 @@ class Netblock {
 bool IsPrivate(IpAddress address);
 
 std::string ToString(IpAddress address);
+std::string ToString(const std::vector<IpAddress>& addresses);  ///< separated by commas
 std::string ToString(const Netblock& netblock);
 
 }  // namespace sf

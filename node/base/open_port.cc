@@ -5,8 +5,6 @@
 #include <istream>
 #include <nlohmann/json.hpp>
 
-#include "node/base/number.h"
-
 namespace sf {
 
 std::string_view ToString(Protocol protocol) {
@@ -43,14 +41,12 @@ std::optional<Protocol> Without(Protocol open, Protocol closed) {
 
 std::optional<OpenPort> OpenPort::Parse(std::string word) {
   const Protocol protocol = TakeSuffix(word);
-  const std::uint16_t number = ToNumber<std::uint16_t>(word).value_or(0);
-  if (number == 0) return std::nullopt;
-  return OpenPort{number, protocol};
+  const auto range = PortRange::Parse(word);
+  if (!range) return std::nullopt;
+  return OpenPort{*range, protocol};
 }
 
-std::string ToString(const OpenPort& port) {
-  return fmt::format("{}{}", port.port, SuffixOf(port.protocol));
-}
+std::string ToString(const OpenPort& port) { return ToString(port.port) + SuffixOf(port.protocol); }
 
 std::istream& operator>>(std::istream& words, OpenPort& port) {
   std::string word;
@@ -65,14 +61,28 @@ std::string ToString(const AdmittedPorts& ports, std::string_view separator) {
   return text;
 }
 
-bool LetsIn(const AdmittedPorts& ports, const OpenPort& port) {
-  return ports.empty() || std::ranges::any_of(ports, [&port](const OpenPort& open) {
-           return open.port == port.port && Overlap(open.protocol, port.protocol);
-         });
+AdmittedPorts Explicit(const AdmittedPorts& ports) {
+  return ports.empty() ? AdmittedPorts{{.port = {1, kLastPort}}} : ports;
+}
+
+bool HasRange(const AdmittedPorts& ports) {
+  return !std::ranges::all_of(ports, &PortRange::is_single, &OpenPort::port);
+}
+
+nlohmann::json Encoded(const PortRange& range) {
+  if (range.is_single()) return range.first;
+  return ToString(range);
+}
+
+Result<void> DecodeInto(const nlohmann::json& from, PortRange& range, std::string_view what) {
+  const auto parsed = PortRange::Parse(from.is_string() ? from.get<std::string>() : from.dump());
+  if (!parsed) return Fail(Code::kInvalid, "{} has an invalid port", what);
+  range = *parsed;
+  return {};
 }
 
 nlohmann::json Encoded(const OpenPort& port) {
-  if (port.protocol == Protocol::kBoth) return port.port;
+  if (port.protocol == Protocol::kBoth) return Encoded(port.port);
   return ToString(port);
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/port_ranges.h"
 #include "node/base/result.h"
 
 namespace sf {
@@ -30,13 +31,17 @@ inline Protocol Union(Protocol a, Protocol b) { return a == b ? a : Protocol::kB
 /// Returns what remains of `open` after `closed` is closed.
 std::optional<Protocol> Without(Protocol open, Protocol closed);
 
-/// A port that a floating address lets in.
+/// A port or a range that a floating address lets in.
 struct OpenPort {
-  std::uint16_t port = 0;
+  PortRange port;
   Protocol protocol = Protocol::kBoth;
 
-  /// Reads "22" or "53/udp".
+  /// Reads "22", "53/udp" or "60000-61000/udp".
   static std::optional<OpenPort> Parse(std::string word);
+
+  bool Overlaps(const OpenPort& other) const {
+    return port.Overlaps(other.port) && Overlap(protocol, other.protocol);
+  }
 
   auto operator<=>(const OpenPort&) const = default;
 };
@@ -48,10 +53,13 @@ std::istream& operator>>(std::istream& words, OpenPort& port);
 /// Returns the ports with `separator` between them.
 std::string ToString(const AdmittedPorts& ports, std::string_view separator);
 
-/// Whether `ports` lets in `port` for at least one of its protocols.
-bool LetsIn(const AdmittedPorts& ports, const OpenPort& port);
+/// Returns `ports`, or the range of all ports if the list is empty.
+AdmittedPorts Explicit(const AdmittedPorts& ports);
+bool HasRange(const AdmittedPorts& ports);
 
-/// In JSON, a port for both protocols is a number, and another one is a text.
+/// In JSON, a single port for both protocols is a number, and any other entry is a text.
+nlohmann::json Encoded(const PortRange& range);
+Result<void> DecodeInto(const nlohmann::json& from, PortRange& range, std::string_view what);
 nlohmann::json Encoded(const OpenPort& port);
 Result<void> DecodeInto(const nlohmann::json& from, OpenPort& port, std::string_view what);
 

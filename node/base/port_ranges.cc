@@ -8,27 +8,37 @@
 
 namespace sf {
 
+std::optional<PortRange> PortRange::Parse(std::string_view text) {
+  const std::size_t dash = text.find('-');
+  const auto first = ToNumber<int>(text.substr(0, dash));
+  const auto last = dash == std::string_view::npos ? first : ToNumber<int>(text.substr(dash + 1));
+  if (!first || !last || *first < 1 || *last < *first || *last > kLastPort) return std::nullopt;
+  return PortRange(*first, *last);
+}
+
+std::string ToString(PortRange range) {
+  if (range.is_single()) return std::to_string(range.first);
+  return fmt::format("{}-{}", range.first, range.last);
+}
+
 Result<PortRanges> PortRanges::Parse(std::string_view text) {
-  constexpr int kHighestPort = 65535;
   constexpr std::size_t kMostRanges = 100;
   std::string spaced(text == "none" ? "" : text);
   std::ranges::replace(spaced, ',', ' ');
   std::istringstream words(spaced);
-  std::vector<Range> given;
+  std::vector<PortRange> given;
   for (std::string word; words >> word;) {
-    const std::size_t dash = word.find('-');
-    const auto first = ToNumber<int>(word.substr(0, dash));
-    const auto last = dash == std::string::npos ? first : ToNumber<int>(word.substr(dash + 1));
-    if (!first || !last || *first < 1 || *last < *first || *last > kHighestPort) {
+    const auto range = PortRange::Parse(word);
+    if (!range) {
       return Fail(Code::kInvalid,
                   "invalid port '{:.20}': expected 1 to {}, or a range like 20000-29999", word,
-                  kHighestPort);
+                  kLastPort);
     }
-    given.push_back({*first, *last});
+    given.push_back(*range);
   }
-  std::ranges::sort(given, {}, &Range::first);
+  std::ranges::sort(given, {}, &PortRange::first);
   PortRanges ports;
-  for (const Range& range : given) {
+  for (const PortRange& range : given) {
     if (ports.empty() || range.first > ports.ranges_.back().last + 1)
       ports.ranges_.push_back(range);
     ports.ranges_.back().last = std::max(ports.ranges_.back().last, range.last);
@@ -38,8 +48,12 @@ Result<PortRanges> PortRanges::Parse(std::string_view text) {
   return ports;
 }
 
+bool PortRanges::Contains(PortRange ports) const {
+  return std::ranges::any_of(ranges_, [ports](PortRange range) { return range.Contains(ports); });
+}
+
 std::optional<int> PortRanges::FirstIn(int first, int last) const {
-  for (const Range& range : ranges_) {
+  for (const PortRange& range : ranges_) {
     if (range.first <= last && range.last >= first) return std::max(first, range.first);
   }
   return std::nullopt;
@@ -47,10 +61,7 @@ std::optional<int> PortRanges::FirstIn(int first, int last) const {
 
 std::string PortRanges::Text() const {
   std::string text;
-  for (const auto& [first, last] : ranges_) {
-    text += fmt::format("{}{}", text.empty() ? "" : ",", first);
-    if (last != first) text += fmt::format("-{}", last);
-  }
+  for (const PortRange range : ranges_) text.append(text.empty() ? "" : ",") += ToString(range);
   return text;
 }
 

@@ -28,6 +28,22 @@ std::optional<double> SecondsIn(std::string_view unit) {
   return std::nullopt;
 }
 
+/// Returns whether the words differ only by a prefix that reverses the meaning, like delete and
+/// undelete, or import and export.
+bool AreOpposites(std::string_view one, std::string_view other) {
+  const auto reverses = [](std::string_view negative, std::string_view positive) {
+    for (const std::string_view against : {"un", "de", "dis", "no", "ex"}) {
+      if (!negative.starts_with(against)) continue;
+      for (const std::string_view in_favour : {"", "im", "in", "en"}) {
+        if (positive == fmt::format("{}{}", in_favour, negative.substr(against.size())))
+          return true;
+      }
+    }
+    return false;
+  };
+  return reverses(one, other) || reverses(other, one);
+}
+
 }  // namespace
 
 std::optional<std::uint64_t> ToSize(std::string_view text, std::uint64_t unit) {
@@ -109,6 +125,7 @@ std::string NearestWord(const std::vector<std::string>& candidates, std::string_
     const bool is_shortened = letters_of(candidate).starts_with(word) &&
                               (word.size() >= kShortest || distance < word.size());
     if (distance >= least || (distance > most_mistakes && !is_shortened)) continue;
+    if (AreOpposites(word, letters_of(candidate))) continue;
     least = distance;
     nearest = candidate;
   }

@@ -76,27 +76,29 @@ sf_library(sf_cli
   verbs/agent_files.cc
   verbs/agent_wait.cc
   verbs/apply.cc
-  verbs/artifact.cc
-  verbs/blob.cc
   verbs/build.cc
   verbs/copy.cc
-  verbs/disk_snapshots.cc
   verbs/export.cc
   verbs/group.cc
   verbs/image.cc
+  verbs/image_add.cc
+  verbs/image_download.cc
+  verbs/image_save.cc
   verbs/instance.cc
   verbs/instance_request.cc
+  verbs/instance_set.cc
   verbs/instance_waits.cc
   verbs/interface.cc
   verbs/inventory.cc
   verbs/invitation.cc
+  verbs/kept_disks.cc
   verbs/keys.cc
-  verbs/label.cc
   verbs/login.cc
   verbs/named_snapshots.cc
   verbs/namespace.cc
   verbs/network.cc
   verbs/node.cc
+  verbs/node_evacuation.cc
   verbs/ports.cc
   verbs/power.cc
   verbs/quota_flags.cc
@@ -112,6 +114,7 @@ sf_library(sf_cli
   verbs/node_removal.cc
   run/guest_spool.cc
   run/outage.cc
+  run/spare_session.cc
   run/spooled_run.cc
   ssh/dialogue.cc
   scripts/scripts.cc

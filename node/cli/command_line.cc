@@ -9,6 +9,7 @@
 
 #include "node/base/line_end.h"
 #include "node/base/release.h"
+#include "node/base/text.h"
 #include "node/cli/args/global_flags.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/output/terminal.h"
@@ -109,8 +110,8 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
 }
 
 void AddNoun(CLI::App& app, const Noun& noun, Parser& parser) {
-  CLI::App* const noun_app = app.add_subcommand(std::string(noun.name), std::string(noun.help))
-                                 ->group(noun.is_rare ? "How images are stored" : "Objects");
+  CLI::App* const noun_app =
+      app.add_subcommand(std::string(noun.name), std::string(noun.help))->group("Objects");
   noun_app->require_subcommand(1);
   std::set<std::string_view> added;
   for (const auto& [title, names] : kVerbGroups) {
@@ -134,9 +135,7 @@ void AddAll(CLI::App& app, Parser& parser) {
   app.set_version_flag("--version", "sf " + ThisRelease(), "the same as sf version")
       ->group(help::kOnlyInReference);
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, parser)->group("Daily");
-  for (const Noun& noun : Nouns()) {
-    if (!noun.is_rare) AddNoun(app, noun, parser);
-  }
+  for (const Noun& noun : Nouns()) AddNoun(app, noun, parser);
   app.group("Settings");
   CLI::App* const login = app.add_subcommand(
       "login",
@@ -156,9 +155,6 @@ void AddAll(CLI::App& app, Parser& parser) {
   app.add_subcommand("completion", "Print the completion script for a shell.")
       ->add_option("shell", parser.line.shell, "bash or zsh")
       ->required();
-  for (const Noun& noun : Nouns()) {
-    if (noun.is_rare) AddNoun(app, noun, parser);
-  }
   app.footer(kFooter);  // At the end, because later subcommands inherit it.
 }
 
@@ -203,6 +199,19 @@ Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& wor
   }
 }
 
+/// An unset variable in a script must not select a default, such as the caller's own namespace.
+Result<void> CheckIsNotEmpty(const CLI::Option& option, const std::vector<std::string>& words) {
+  const auto is_blank = [](const std::string& value) { return Trimmed(value).empty(); };
+  // After "--flag=", CLI11 takes the next word for the value.
+  const auto lacks_value = [&option](const std::string& word) {
+    return word.starts_with("--") && word.ends_with('=') &&
+           option.check_lname(word.substr(2, word.size() - 3));
+  };
+  if (std::ranges::none_of(option.results(), is_blank) && std::ranges::none_of(words, lacks_value))
+    return {};
+  return Fail(Code::kInvalid, "{} is empty (see --help)", option.get_name());
+}
+
 Result<Arguments> Collect(const Options& options, const std::vector<std::string>& words) {
   Arguments arguments;
   for (const auto& [parameter, option] : options) {
@@ -212,6 +221,7 @@ Result<Arguments> Collect(const Options& options, const std::vector<std::string>
       arguments[on ? parameter->Key() : Negated(parameter->Key())];
       continue;
     }
+    if (!parameter->may_be_empty) TRY(CheckIsNotEmpty(*option, words));
     auto& values = arguments[parameter->Key()];
     values = option->results();
     if (parameter->type == Type::kSecret && values.back() == "-")
@@ -274,7 +284,11 @@ Result<void> ReadParsed(Parser& parser, const CLI::App& app, const std::vector<s
   const Arguments globals = TRY(Collect(parser.globals, words));
   line.flags = LoginFlagsIn(globals);
   line.style = StyleIn(globals);
-  if (line.verb == nullptr) return {};
+  if (line.verb == nullptr) {
+    for (const CLI::Option* const option : app.get_subcommands().front()->get_options())
+      TRY(CheckIsNotEmpty(*option, words));
+    return {};
+  }
   line.arguments = TRY(Collect(typed->options, words));
   if (!command.empty()) line.arguments["command"] = command;
   // CLI11 cannot require a guest's command, nor an object that --tag may replace.

@@ -20,7 +20,10 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/runner.h"
 #include "node/cli/ssh/program.h"
+#include "node/cli/verbs/kept_disks.h"
 #include "node/cli/verbs/login.h"
+#include "node/cli/verbs/named_snapshots.h"
+#include "node/cli/verbs/tags.h"
 #include "node/client/login_file.h"
 #include "node/client/settings.h"
 
@@ -126,6 +129,9 @@ std::vector<std::string> NamesAt(const Flags& flags, std::string_view noun) {
   settings->patience = {};
   settings->timeout = kCompletionTimeout;
   ApiClient client(*settings);
+  if (noun == kSnapshotNames) return SnapshotNames(client);
+  if (noun == kKeptDiskNames) return KeptDiskNames(client);
+  if (noun == kTagNames) return TagsInUse(client);
   return FindNoun(noun)->names(client);
 }
 

@@ -29,6 +29,8 @@ namespace {
 using nlohmann::json;
 using namespace std::chrono_literals;
 
+/// A verification ends by itself, but a large snapshot takes long.
+constexpr std::chrono::seconds kVerificationPatience = 6h;
 constexpr std::size_t kMaxAnswer = std::size_t{256} << 20;
 constexpr std::size_t kMaxRefusal = 64 * 1024;
 constexpr std::size_t kMaxQuoted = 200;  // of an answer that is not from the API
@@ -142,22 +144,23 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
   if (endpoint.repeat == endpoints::Repeat::kWithKey)
     call.idempotency_key =
         options.idempotency_key.empty() ? MakeUuid() : std::string(options.idempotency_key);
-  const auto deadline = std::chrono::steady_clock::now() + settings_.patience;
+  const auto begun = std::chrono::steady_clock::now();
   for (int attempt = 1;; ++attempt) {
     Result<std::string> answer = CallOnce(call);
 
     if (answer && options.text != nullptr) *options.text = *answer;
-    if (answer || answer.error().code != Code::kNotReady ||
-        std::chrono::steady_clock::now() >= deadline) {
-      return answer;
-    }
+    if (answer || answer.error().code != Code::kNotReady) return answer;
+    const bool is_verifying = answer.error().reason == Reason::kVerifying;
+    const auto patience = is_verifying ? kVerificationPatience : settings_.patience;
+    if (std::chrono::steady_clock::now() - begun >= patience) return answer;
     // The API also answers "not yet" for an object in error, where waiting does not help.
     if (answer.error().reason == Reason::kInError) return answer;
     if (options.caller_waits != nullptr && options.caller_waits(answer.error())) return answer;
     // At the first attempt, the node may not know yet that the instance was just started.
     if (attempt > 1 && answer.error().reason == Reason::kAgentNotReady && !names.empty())
       TRY(CheckGuestRuns(*this, names.front()));
-    if (attempt == 3 && listener_.waits_for) listener_.waits_for(answer.error().message);
+    if (attempt == (is_verifying ? 1 : 3) && listener_.waits_for)
+      listener_.waits_for(answer.error().message);
     std::this_thread::sleep_for(kTooEarlyInterval);
     if (listener_.check) TRY(listener_.check());
   }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/client/settings.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <sstream>
 
 #include <fmt/ranges.h>
 #include "node/base/file.h"
@@ -60,11 +60,10 @@ struct SettingsFile {
 
 /// Nothing if the file does not exist or may not be read.
 Result<std::optional<SettingsFile>> ReadSettingsFile(const std::filesystem::path& path) {
-  std::ifstream stream(path);
-  if (!stream) return std::nullopt;
-  std::ostringstream bytes;
-  bytes << stream.rdbuf();
-  const std::string text = TRY(ToUtf8(bytes.str(), path.native()));
+  if (::access(path.c_str(), R_OK) != 0) return std::nullopt;
+  const auto read = ReadTextFile(path);
+  if (!read) return Fail(Code::kInvalid, "{}", read.error().message);
+  const std::string& text = *read;
   const json object = json::parse(text, nullptr, false);
   if (object.is_discarded())
     return Fail(Code::kInvalid, "{}: not a JSON object: {}", path.string(), FindJsonError(text));
@@ -93,10 +92,8 @@ Result<std::optional<SettingsFile>> ReadSettingsFile(const std::filesystem::path
 /// The certificates in the file at `path`; nothing if `path` is empty.
 Result<std::string> ReadAuthorities(const std::string& path) {
   if (path.empty()) return std::string();
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (file && !text.str().empty()) return text.str();
+  constexpr std::size_t kMaxBytes = 16 << 20;
+  if (auto text = ReadWhole(path, kMaxBytes); text && !text->empty()) return text;
   return Fail(Code::kInvalid,
               "cannot read the CA certificates (--cacert, SHAKENFIST_CACERT) from {}", path);
 }

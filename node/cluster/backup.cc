@@ -2,9 +2,11 @@
 #include "node/cluster/backup.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -35,20 +37,27 @@ store::DatabaseOptions ToPatientOptions(const Config& config) {
   return options;
 }
 
-Result<BackupDone> WriteTo(std::FILE* file, const Config& config) {
+Result<BackupDone> WriteTo(std::FILE* file, const Config& config, std::uint64_t last_sequence = 0) {
   store::Database database(ToPatientOptions(config));
   BackupWriter writer(file);
   BackupDone done;
   TRY(store::Dump(
       database,
-      [&](const store::DumpHead& head) {
+      [&](const store::DumpHead& head) -> Result<void> {
         done.head = {head.schema, head.cluster_id, ThisRelease(), head.taken_at};
+        const auto seconds = static_cast<std::uint64_t>(TRY(TimeOfBackup(done.head)));
+        done.head.sequence = std::max(last_sequence + 1, seconds);
         return writer.Begin(done.head);
       },
       [&](const store::DumpPart& part) { return writer.Add(part); }));
   TRY(writer.End());
   done.lines = writer.lines();
   return done;
+}
+
+Result<BackupHead> ReadHeadOf(const std::filesystem::path& path) {
+  const BackupStream file = TRY(OpenBackup(path));
+  return BackupReader(file.get()).Begin();
 }
 
 /// The backup contains the cluster's secrets.
@@ -177,15 +186,33 @@ Result<BackupDone> TakeBackup(const Config& config, const std::string& target) {
   }
   // The file that a link leads to is replaced, and not the link.
   const std::string place = std::filesystem::weakly_canonical(target, none).string();
+  std::error_code unknown;
+  const auto earlier = ListBackups(std::filesystem::absolute(target, unknown).parent_path());
   BackupDone done;
   const auto fill = [&](File& file) -> Result<void> {
     const BackupStream stream(::fdopen(::fcntl(file.descriptor(), F_DUPFD_CLOEXEC, 0), "w"));
     if (!stream) return FailErrno("write", target);
-    done = TRY(WriteTo(stream.get(), config));
+    done = TRY(WriteTo(stream.get(), config, earlier.empty() ? 0 : earlier.front().sequence()));
     return {};
   };
   TRY(WriteWhole(none ? target : place, fill, Readable::kByOwner, Durability::kLasting));
   return done;
+}
+
+std::vector<ListedBackup> ListBackups(const std::filesystem::path& directory,
+                                      const std::string& pattern) {
+  std::vector<ListedBackup> backups;
+  for (const std::filesystem::path& path : ListFolder(directory)) {
+    std::error_code unknown;
+    // Opening a FIFO would block.
+    if (::fnmatch(pattern.c_str(), path.filename().c_str(), 0) == 0 &&
+        !std::filesystem::is_fifo(path, unknown))
+      backups.push_back({path, ReadHeadOf(path)});
+  }
+  std::ranges::sort(backups, std::greater(), [](const ListedBackup& backup) {
+    return std::pair(backup.sequence(), backup.path);
+  });
+  return backups;
 }
 
 Result<BackupStream> OpenBackup(const std::string& source) {

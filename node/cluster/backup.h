@@ -3,9 +3,11 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "node/base/result.h"
 #include "node/cluster/backup_file.h"
@@ -21,6 +23,18 @@ struct BackupDone {
 /// Writes the whole database, as of one moment, to the file `target`, which only its owner can
 /// read. "-" is standard output, which must not be readable by others.
 Result<BackupDone> TakeBackup(const Config& config, const std::string& target);
+
+struct ListedBackup {
+  std::filesystem::path path;
+  Result<BackupHead> head;
+
+  std::uint64_t sequence() const { return head ? head->sequence : 0; }
+};
+
+/// Returns the files whose names match the glob `pattern`, the newest first, and the unreadable
+/// ones last. It reads only their heads.
+std::vector<ListedBackup> ListBackups(const std::filesystem::path& directory,
+                                      const std::string& pattern = "*.backup");
 
 struct CloseBackup {
   void operator()(std::FILE* file) const { std::fclose(file); }

@@ -52,6 +52,13 @@ bool IsTable(const json& part) {
 
 }  // namespace
 
+Result<std::time_t> TimeOfBackup(const BackupHead& head) {
+  std::tm parts = {};
+  if (::strptime(head.taken_at.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr)
+    return Fail(Code::kCorrupt, "the backup is corrupt: missing timestamp");
+  return ::timegm(&parts);
+}
+
 // ---- written ---------------------------------------------------------------------------------
 
 BackupWriter::BackupWriter(std::FILE* file) : file_(file) { crypto_hash_sha256_init(&sum_); }
@@ -62,7 +69,8 @@ Result<void> BackupWriter::Begin(const BackupHead& head) {
                 {"schema", head.schema},
                 {"cluster", head.cluster_id},
                 {"release", head.release},
-                {"taken_at", head.taken_at}});
+                {"taken_at", head.taken_at},
+                {"sequence", head.sequence}});
 }
 
 Result<void> BackupWriter::Add(const json& part) { return Write(part); }
@@ -106,8 +114,13 @@ Result<BackupHead> BackupReader::Begin() {
     return Broken(1, "missing schema version or cluster ID");
   }
   Update(sum_, line_);
-  return BackupHead{schema.get<int>(), TextAt(*head, "cluster"), TextAt(*head, "release"),
-                    TextAt(*head, "taken_at")};
+  BackupHead read{schema.get<int>(), TextAt(*head, "cluster"), TextAt(*head, "release"),
+                  TextAt(*head, "taken_at")};
+  const json sequence = head->value("sequence", json());
+  read.sequence = sequence.is_number_unsigned()
+                      ? sequence.get<std::uint64_t>()
+                      : static_cast<std::uint64_t>(TimeOfBackup(read).value_or(0));
+  return read;
 }
 
 Result<std::optional<json>> BackupReader::Next() {

@@ -3,7 +3,9 @@
 
 #include <sodium.h>
 
+#include <cstdint>
 #include <cstdio>
+#include <ctime>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -19,7 +21,14 @@ struct BackupHead {
   std::string cluster_id;
   std::string release;
   std::string taken_at;
+  /// Orders backups, because a clock may be wrong. It exceeds that of each earlier backup in the
+  /// same directory. It also keeps up with `taken_at`, in seconds, so that backups from different
+  /// directories can be compared, and so can those of releases that wrote no such number.
+  std::uint64_t sequence = 0;
 };
+
+/// kCorrupt if the head has no valid time.
+Result<std::time_t> TimeOfBackup(const BackupHead& head);
 
 /// Writes a backup: lines of JSON with the head, the parts of a dump (store/dump.h), and at the end
 /// their number and the SHA-256 of all previous lines. The sum detects damage, but not forgery.

@@ -27,9 +27,7 @@ fs::path TodaysPath(const Config& config, const std::string& cluster_id,
                      occasion);
 }
 
-// An existing file stays: after an interrupted migration it is the better one.
-Result<void> BackUpOnce(const Config& config, const fs::path& path) {
-  if (Exists(path)) return {};
+Result<void> BackUpTo(const Config& config, const fs::path& path) {
   TRY(MakeFolder(path.parent_path(), Readable::kByOwner));
   TRY(TakeBackup(config, path));
   log::Info("the database is backed up file={}", path.string());
@@ -55,24 +53,29 @@ Result<void> CheckRoomForBackup(const Config& config, const fs::path& folder) {
 }  // namespace
 
 bool IsBackupDue(const Config& config, const std::string& cluster_id) {
-  return HasDatabase(config) && !Exists(TodaysPath(config, cluster_id, "daily"));
+  if (!HasDatabase(config)) return false;
+  const fs::path today = TodaysPath(config, cluster_id, "daily");
+  if (!Exists(today)) return true;
+  // If another one was written after it, a clock that was ahead has given it today's date.
+  const auto daily =
+      ListBackups(today.parent_path(), fmt::format("{:.8}-*-daily.backup", cluster_id));
+  return !daily.empty() && daily.front().path != today;
 }
 
-Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id, bool prunes) {
+Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id,
+                              std::optional<TrustedTime> time) {
   if (!IsBackupDue(config, cluster_id)) return {};
   Config now = config;
   RecallDatabaseHosts(now);
   const fs::path today = TodaysPath(config, cluster_id, "daily");
   TRY(CheckRoomForBackup(config, today.parent_path()));
-  TRY(BackUpOnce(now, today));
-  if (!prunes) return {};
-  const auto files = ListFolder(today.parent_path());
+  TRY(BackUpTo(now, today));
+  if (!time) return {};
   int days = 0;
-  for (auto file = files.rbegin(); file != files.rend(); ++file) {
-    const std::string name = file->filename();
-    if (!name.starts_with(fmt::format("{:.8}-", cluster_id)) || *file > today) continue;
-    if (days >= kDays) TRY(RemoveAll(*file));
-    if (name.ends_with("-daily.backup")) ++days;
+  for (const auto& [path, head] :
+       ListBackups(today.parent_path(), fmt::format("{:.8}-*", cluster_id))) {
+    if (days >= kDays) TRY(RemoveAll(path));
+    if (path.string().ends_with("-daily.backup")) ++days;
   }
   return {};
 }
@@ -87,13 +90,15 @@ Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database&
     if (!id && id.error().code == Code::kNotFound) return {};  // `setup` was interrupted.
     if (!id) return std::unexpected(id.error());
     const std::string occasion = fmt::format("before-schema-{}", store::NewestStep());
-    const auto done = BackUpOnce(config, TodaysPath(config, *id, occasion));
+    const fs::path path = TodaysPath(config, *id, occasion);
+    if (Exists(path)) return {};  // After an interrupted migration, it is the better one.
+    const auto done = BackUpTo(config, path);
     if (done) return {};
     return Fail(done.error().code, "the schema was not migrated, because the backup failed: {}",
                 done.error().message);
   };
   const store::Migration migration = TRY(store::Migrate(database, back_up));
-  TRY(store::ExcludeOutdatedNodes(database));
+  TRY(store::ExcludeOutdatedReleases(database));
   return migration;
 }
 

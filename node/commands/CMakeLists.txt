@@ -18,6 +18,7 @@ sf_library(sf_commands
   join_token.cc
   lost_found.cc
   members.cc
+  protection.cc
   public_ports.cc
   redaction.cc
   report.cc
@@ -25,9 +26,11 @@ sf_library(sf_commands
   systemd_unit.cc
   user_settings.cc
   backup/checked_copy.cc
+  backup/closed_ports.cc
   backup/contents.cc
   backup/folder.cc
   backup/node_files.cc
+  backup/offsite.cc
   backup/restore.cc
   backup/revive.cc
   backup/revoked_access.cc

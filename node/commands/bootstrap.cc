@@ -5,6 +5,7 @@
 #include <cstring>
 #include <fstream>
 #include <memory>
+#include <set>
 
 #include "node/base/text.h"
 #include "node/base/uuid.h"
@@ -32,6 +33,9 @@ Result<void> Bootstrap(const Config& config, const BootstrapFlags& flags) {
   TRY(BackUpAndMigrate(config, store->database));
   if (!flags.plain) TRY(EncryptNewCluster(config, *store, flags.allow_plain_mesh));
   const std::string secret = flags.key.value_or(RandomHex(kSystemKeyBytes));
+  std::set<std::string> misses;
+  TRY(control::CheckSecretIsUnused(store->namespaces, kSystemNamespace, flags.key_name, secret,
+                                   misses));
   TRY(store->namespaces.PutKey(kSystemNamespace, TRY(control::MakeKey(flags.key_name, secret))));
   if (flags.key) {
     fmt::print("Added key {} to namespace system.\n", flags.key_name);

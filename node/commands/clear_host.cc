@@ -220,7 +220,7 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
     TRY(StopServices(docker, done));
   }
   TRY(RemoveAll(settings.folder));
-  TRY(reconcile::ClearEgress(settings, {config.node_egress_nic, config.dns_server},
+  TRY(reconcile::ClearEgress(settings, {config.node_egress_nic, config.dns_servers},
                              store::RecallPicture(config.storage_path)));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
   // A machine that is cleared first and deleted afterwards must keep its id.
@@ -263,7 +263,8 @@ Result<void> LeaveCluster(const Invocation& invocation, bool force) {
                                             {"API_TLS_KEY", ""},
                                             {"API_TLS_CA", ""}}));
   fmt::print(
-      "This machine is no longer in a cluster. Images, uploads and backups are still in {}.\n",
+      "This machine is no longer in a cluster. Images, uploads, kept disks and backups are still "
+      "in {}.\n",
       config.storage_path.string());
   if (cluster_stays)
     fmt::print("To revoke its access, run this on a node: sudo sf-node rotate-secrets\n");

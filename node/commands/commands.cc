@@ -27,6 +27,7 @@
 #include "node/daemon/certificates.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
+#include "node/health/reference.h"
 #include "node/options/config_file.h"
 
 namespace sf {
@@ -100,6 +101,19 @@ Command NoteSerialsCommand() {
           .run = [](const Invocation&) { return compute::PciHost().NoteSerials(); }};
 }
 
+Command PrintConditionsCommand() {
+  const auto run = [](const Invocation&) -> Result<void> {
+    fmt::print("{}", health::ConditionsAsMarkdown());
+    return {};
+  };
+  return {.name = "print-conditions",
+          .description =
+              "Explain the problems and notices of sf status, in Markdown; for the reference.",
+          .listing = Command::Listing::kInternal,
+          .needs = Needs::kNothing,
+          .run = run};
+}
+
 }  // namespace
 
 std::vector<Command> NodeCommands() {
@@ -124,6 +138,7 @@ std::vector<Command> NodeCommands() {
           RotateClusterKeyCommand(),
           ProbeKvmCommand(),
           NoteSerialsCommand(),
+          PrintConditionsCommand(),
           OpenPortsCommand(),
           GuardDatabaseCommand(),
           RunDatabaseCommand()};

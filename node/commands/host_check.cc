@@ -351,8 +351,8 @@ Finding CheckBridges() {
 }
 
 Finding CheckDns(const Config& config) {
-  if (!config.dns_server.empty()) {
-    return {"DNS", Verdict::kOk, "guests use " + config.dns_server, ""};
+  if (!config.dns_servers.empty()) {
+    return {"DNS", Verdict::kOk, "guests use " + ToString(config.dns_servers), ""};
   }
   return {"DNS", Verdict::kNote,
           "guests on NAT networks have no DNS server: this host's resolvers are local only",

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/base/terminal.h"
@@ -23,13 +24,6 @@ namespace {
 using notify::Targets;
 
 constexpr std::string_view kNoTarget = "none";
-
-struct NotifyFlags {
-  std::optional<std::string> webhook, format, smtp, from, heartbeat;
-  std::vector<std::string> mail;
-  bool test = false;
-  bool off = false;
-};
 
 Result<std::string> ReadSecretLine(const std::string& what) {
   std::string line = TRY(ToUtf8(ReadHiddenLine(fmt::format("Enter {}: ", what).c_str()), what));
@@ -102,10 +96,26 @@ Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
   return {};
 }
 
+Result<void> ApplyHeartbeatFlag(const std::string& typed, Targets& targets) {
+  const std::string paused = std::exchange(targets.paused_heartbeat, "");
+  if (typed != "resume") {
+    targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", typed));
+  } else if (!paused.empty()) {
+    targets.heartbeat = paused;
+  } else if (targets.heartbeat.empty()) {
+    return Fail(Code::kNotFound, "there is no heartbeat to resume: pass --heartbeat URL");
+  }
+  return {};
+}
+
 void PrintChannels(const Config& config, const Targets& targets) {
   const auto channels = ChannelsOf(targets);
   notify::SenderState state = notify::LoadState(config.storage_path);
-  if (channels.empty()) fmt::print("Notifications are off. See sf-node notify --help.\n");
+  if (!targets.paused_heartbeat.empty()) {
+    fmt::print("The recovery has paused the heartbeat: sudo sf-node notify --heartbeat resume\n");
+  } else if (channels.empty()) {
+    fmt::print("Notifications are off. See sf-node notify --help.\n");
+  }
   for (const notify::Channel& channel : channels) {
     fmt::print("{:<10} {}\n", channel.name, channel.destination);
     const notify::ChannelLog& sent = state.ledger.channels[channel.id];
@@ -144,8 +154,10 @@ Result<void> ChangeTargets(const Config& config, const NotifyFlags& flags) {
   Targets targets = flags.off ? Targets() : notify::DecodeTargets(before);
   TRY(ApplyWebhookFlags(flags, targets.webhook));
   TRY(ApplyMailFlags(flags, targets));
-  if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
-  const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
+  if (flags.heartbeat) TRY(ApplyHeartbeatFlag(*flags.heartbeat, targets));
+  const bool has_targets = !ChannelsOf(targets).empty() || !targets.paused_heartbeat.empty();
+  std::string setting = has_targets ? EncodeTargets(targets) : "";
+  if (flags.off) setting = store::kDeclined;
   if (setting.size() > kMaxSettingBytes)
     return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in total",
                 kMaxSettingBytes);
@@ -153,7 +165,7 @@ Result<void> ChangeTargets(const Config& config, const NotifyFlags& flags) {
     return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);
   if (setting != before) TRY(store->cluster.Replace(store::kNotifications, before, setting));
   if (!flags.test) PrintChannels(config, targets);
-  if (!setting.empty())
+  if (has_targets)
     fmt::print("Saved for all nodes.{}\n", flags.test ? "" : " Try it: sudo sf-node notify --test");
   return {};
 }
@@ -167,6 +179,8 @@ Result<Targets> ReadTargets(const Config& config) {
   return notify::DecodeTargets(cached.cluster.notifications);
 }
 
+}  // namespace
+
 Result<void> Notify(const Config& config, const NotifyFlags& flags) {
   if (flags.off || flags.webhook || flags.format || flags.smtp || flags.from || flags.heartbeat ||
       !flags.mail.empty())
@@ -177,7 +191,12 @@ Result<void> Notify(const Config& config, const NotifyFlags& flags) {
   return {};
 }
 
-}  // namespace
+Result<void> WarnOfNotificationsInDrill(store::Store& store) {
+  const std::string setting = TRY(store.cluster.GetOrEmpty(store::kNotifications));
+  if (!ChannelsOf(notify::DecodeTargets(setting)).empty())
+    fmt::print("Notifications are on. If this is a drill, run here: sudo sf-node notify --off\n");
+  return {};
+}
 
 Command NotifyCommand() {
   const auto flags = std::make_shared<NotifyFlags>();
@@ -204,12 +223,12 @@ Command NotifyCommand() {
            {"--heartbeat",
             &flags->heartbeat,
             "request this URL every five minutes, so that an outside monitor notices a dead "
-            "cluster",
+            "cluster; after a recovery, 'resume' ends its pause",
             {.value_name = "URL"}},
            {"--test", &flags->test, "send a test message and a heartbeat from this host"},
            {"--off",
             &flags->off,
-            "stop all notifications, and delete their settings",
+            "do without notifications: delete all targets, and end the notice in sf status",
             {.excludes = {"--webhook", "--format", "--mail", "--smtp", "--from", "--heartbeat",
                           "--test"}}}},
       .run = [flags](const Invocation& invocation) { return Notify(invocation.config, *flags); }};

@@ -33,12 +33,12 @@ std::vector<OwnPorts> PortsOfNode(const Config& config) {
 
 void TellChanges(const std::vector<PublishedPort>& published, const PortRanges& before,
                  const PortRanges& now, const std::string& owner) {
-  for (const auto& [port, to, is_public, from, protocol] : published) {
-    if (is_public && !now.Contains(port)) {
-      fmt::print("Public port {} of {} is disabled until you add it to --publish again.\n", port,
-                 owner);
-    } else if (is_public && !before.Contains(port)) {
-      fmt::print("Public port {} of {} is enabled again.\n", port, owner);
+  for (const PublishedPort& port : published) {
+    if (port.is_public && !now.Contains(port.range())) {
+      fmt::print("Public port {} of {} is disabled until you add it to --publish again.\n",
+                 ToString(port.range()), owner);
+    } else if (port.is_public && !before.Contains(port.range())) {
+      fmt::print("Public port {} of {} is enabled again.\n", ToString(port.range()), owner);
     }
   }
 }

@@ -92,7 +92,7 @@ class SecretsRotation {
   std::map<NodeId, NodeRecord> nodes_;  ///< as of the start
   store::SharedSecrets secrets_;
   bool new_authority_ = false;
-  std::vector<std::string> keys_;  ///< to withdraw
+  store::MachineKeys keys_;  ///< to withdraw
 };
 
 Result<void> SecretsRotation::CheckTakesPart(const NodeRecord& node) const {
@@ -188,32 +188,22 @@ Result<void> SecretsRotation::Announce() {
   fmt::print("These nodes will get the new secrets: {}\n", fmt::join(machines, ", "));
   if (new_authority_)
     fmt::print("The certificate authority will change, so all clients must log in again.\n");
-  for (const NodeId& deleted : TRY(store_.nodes.ListDeleted())) machines.push_back(deleted);
-  store::MachineKeys keys = TRY(store::ReadMachineKeys(store_.database));
-  std::erase_if(keys.unknown, [&](const std::string& key) {
-    const NodeId machine = NodeOfKey(key, machines);
-    return machine.empty() || nodes_.contains(machine);
-  });
-  if (!keys.orphaned.empty())
+  keys_ = TRY(KeysOfDeletedMachines(store_));
+  if (!keys_.orphaned.empty())
     fmt::print(
         "These keys in namespace system will be revoked, because they were created on deleted "
         "machines: {}\n",
-        fmt::join(keys.orphaned, ", "));
-  if (!keys.unknown.empty())
+        fmt::join(keys_.orphaned, ", "));
+  if (!keys_.unknown.empty())
     fmt::print(
         "These older keys in namespace system will be revoked, because they are named after "
         "deleted machines: {}\n",
-        fmt::join(keys.unknown, ", "));
-  keys_ = std::move(keys.orphaned);
-  keys_.insert(keys_.end(), keys.unknown.begin(), keys.unknown.end());
-  return flags_.yes ? Result<void>() : ConfirmRotation(!keys.unknown.empty());
+        fmt::join(keys_.unknown, ", "));
+  return flags_.yes ? Result<void>() : ConfirmRotation(!keys_.unknown.empty());
 }
 
 Result<void> SecretsRotation::WithdrawKeys() {
-  for (const std::string& key : keys_) {
-    TRY(store_.namespaces.DeleteKey(kSystemNamespace, key));
-    PrintAtOnce(fmt::format("Revoked key {} of a deleted machine.", key));
-  }
+  TRY(RevokeMachineKeys(store_, keys_));
   return store_.join_tokens.WithdrawUnused();
 }
 

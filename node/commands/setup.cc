@@ -29,6 +29,7 @@
 #include "node/commands/firewall_check.h"
 #include "node/commands/host_check.h"
 #include "node/commands/join_token.h"
+#include "node/commands/protection.h"
 #include "node/commands/public_ports.h"
 #include "node/commands/server_check.h"
 #include "node/commands/systemd_unit.h"
@@ -155,8 +156,7 @@ Result<void> PrintConcerns(const Config& config) {
 
 void PrintAdvice(const Config& config, store::Store& store) {
   fmt::print("{}", DescribeOpenPorts(config, store));
-  if (store.cluster.GetOrEmpty(store::kNotifications) == "")
-    fmt::print("Notifications are off. To get alerts by chat or mail: sf-node notify --help\n");
+  PrintMissingProtection(store);
   fmt::print("To test all nodes with real guests: sf-smoke debian:13\n");
 }
 
@@ -266,7 +266,8 @@ Result<void> SetUp(const Invocation& invocation, const SetupFlags& flags) {
     if (revival) PrintRevival(config, *revival);
   }
   if (flags.dry_run) return {};
-  if (!known && !flags.yes && !AskYesOrNo("Continue?", /*by_default=*/true)) {
+  const bool asks = !known && !flags.yes;
+  if (asks && !AskYesOrNo("Continue?", /*by_default=*/true)) {
     return Fail(Code::kConflict,
                 "aborted, nothing was changed; pass --yes to skip the confirmation");
   }
@@ -293,6 +294,7 @@ Result<void> SetUp(const Invocation& invocation, const SetupFlags& flags) {
                 "the cluster is running, but the files listed above are missing: rerun this "
                 "command with a backup that contains them");
   }
+  if (asks) AskForProtection(config, invocation.config_file, *store);
   PrintAdvice(config, *store);
 
   const auto token = MakeToken(config);

@@ -6,18 +6,17 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "node/api/auth/auth.h"
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
 #include "node/control/access/keys.h"
 #include "node/daemon/certificates.h"
-#include "node/store/access/machine_keys.h"
 
 namespace sf {
 namespace {
@@ -77,7 +76,7 @@ bool IsOutdated(const std::filesystem::path& path, const Config& config, store::
   const auto keys = store.namespaces.Keys(NamespaceId(TextAt(settings, "namespace")));
   return (keys || keys.error().code == Code::kNotFound) &&
          std::ranges::none_of(keys.value_or(std::vector<NamespaceKey>()), [&](const auto& key) {
-           return api::Auth::Matches(key, TextAt(settings, "key"));
+           return control::HasSecret(key, TextAt(settings, "key"));
          });
 }
 
@@ -120,6 +119,30 @@ NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes) 
   for (std::size_t dash = 0; (dash = key_name.find('-', dash + 1)) != std::string::npos;) {
     for (const NodeId& node : nodes) {
       if (KeyName(key_name.substr(0, dash), node.value) == key_name) return node;
+    }
+  }
+  return {};
+}
+
+Result<store::MachineKeys> KeysOfDeletedMachines(store::Store& store) {
+  std::vector<NodeId> present;
+  for (const NodeRecord& node : TRY(store.nodes.List())) present.push_back(node.name);
+  std::vector<NodeId> machines = present;
+  for (const NodeId& deleted : TRY(store.nodes.ListDeleted())) machines.push_back(deleted);
+  store::MachineKeys keys = TRY(store::ReadMachineKeys(store.database));
+  std::erase_if(keys.unknown, [&](const std::string& key) {
+    const NodeId machine = NodeOfKey(key, machines);
+    return machine.empty() || std::ranges::contains(present, machine);
+  });
+  return keys;
+}
+
+Result<void> RevokeMachineKeys(store::Store& store, const store::MachineKeys& keys) {
+  for (const auto* const names : {&keys.orphaned, &keys.unknown}) {
+    for (const std::string& key : *names) {
+      TRY(store.namespaces.DeleteKey(kSystemNamespace, key));
+      fmt::print("Revoked key {} of a deleted machine.\n", key);
+      std::fflush(stdout);
     }
   }
   return {};

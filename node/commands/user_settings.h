@@ -6,6 +6,7 @@
 
 #include "node/base/result.h"
 #include "node/options/config.h"
+#include "node/store/access/machine_keys.h"
 #include "node/store/store.h"
 
 namespace sf {
@@ -20,6 +21,11 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
 /// Returns the node on which such a key gets this name, or an empty name. If several of `nodes`
 /// fit, as "web-1" and "1" do, the longest counts.
 NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes);
+
+/// Returns such keys on the machines of deleted nodes. The `unknown` ones are only named like them.
+Result<store::MachineKeys> KeysOfDeletedMachines(store::Store& store);
+/// Deletes them, and prints each.
+Result<void> RevokeMachineKeys(store::Store& store, const store::MachineKeys& keys);
 
 /// Removes that file, if it is for this node.
 void RemoveUserSettings(const Config& config);

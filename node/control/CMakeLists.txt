@@ -18,6 +18,7 @@ sf_library(sf_control
   images/artifacts.cc
   images/disk_bases.cc
   images/image_names.cc
+  images/save_image.cc
   images/uploads.cc
   instances/affinity.cc
   instances/agent_operations.cc
@@ -29,6 +30,7 @@ sf_library(sf_control
   instances/instance_restore.cc
   instances/lifetime.cc
   instances/named_snapshots.cc
+  instances/kept_disks.cc
   instances/key_removal.cc
   instances/password.cc
   instances/scheduled_snapshots.cc
@@ -48,8 +50,13 @@ sf_library(sf_control
   instances/earlier_guest.cc
   instances/instance_from_snapshot.cc
   instances/ranking.cc
+  instances/snapshot_check.cc
   instances/former_addresses.cc
   instances/new_instance.cc
-  instances/replacement.cc)
+  instances/replacement.cc
+  instances/instance_set.cc
+  instances/restart.cc
+  instances/restart_wish.cc
+  nodes/evacuation.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

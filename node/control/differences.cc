@@ -20,9 +20,9 @@ namespace {
 
 using nlohmann::json;
 
-/// Returns the settings as the guest gets them.
-json MeaningOf(const Instance& instance, Architecture architecture) {
-  InstanceSettings settings = AsGiven(architecture, instance.spec);
+/// Returns the settings as the guest would get them in the `present` instance.
+json MeaningOf(const WantedInstance& instance, const InstanceSpec& present) {
+  InstanceSettings settings = AsGiven(present.architecture, instance.spec);
   const std::string given_keys = settings.ssh_key.value_or("");
   const auto keys = images::ReadSshKeys(given_keys).value_or(std::vector{given_keys});
   if (settings.ssh_key) settings.ssh_key = fmt::format("{}", fmt::join(keys, "\n"));
@@ -31,6 +31,7 @@ json MeaningOf(const Instance& instance, Architecture architecture) {
   }
   settings.side_channels = SerialPorts(settings.side_channels);
   std::ranges::sort(settings.side_channels);
+  settings.spare_disk_gb = present.SpareGbFor(settings.spare_disk_gb);
   const auto& disks = instance.spec.disks;
   if (disks.empty() || disks[0].size_gb > 0 || disks[0].type == "cdrom") settings.spare_disk_gb = 0;
   settings.agent = instance.spec.has_agent;
@@ -38,7 +39,7 @@ json MeaningOf(const Instance& instance, Architecture architecture) {
   return ToApi(settings);
 }
 
-bool HaveSameDisks(const Instance& is, const Instance& wanted, ImageNames names) {
+bool HaveSameDisks(const Instance& is, const WantedInstance& wanted, ImageNames names) {
   if (is.spec.disks.size() != wanted.spec.disks.size()) return false;
   const auto shape = [](const DiskSpec& disk) {
     const compute::Bus bus = compute::ParseBus(disk.bus.value_or("")).value_or(compute::Bus::kIde);
@@ -77,7 +78,9 @@ json Shown(const std::vector<InterfaceSpec>& interfaces) {
 
 json Shown(const std::optional<SnapshotSchedule>& schedule) {
   if (!schedule) return nullptr;
-  return ToApi(SnapshotScheduleRequest{schedule->every_s, schedule->keep, schedule->name});
+  return ToApi(SnapshotScheduleRequest{schedule->every_s, schedule->keep, schedule->name,
+                                       schedule->TextOfAt()},
+               Spelling::kShortest);
 }
 
 /// Holds the parts of an instance's interfaces that others reach from outside.
@@ -138,12 +141,14 @@ Instance AsRequested(Instance instance) {
   return instance;
 }
 
-std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names) {
+std::vector<Difference> Compare(const Instance& is, const WantedInstance& wanted,
+                                ImageNames names) {
   std::vector<Difference> differences;
-  const json before = MeaningOf(is, is.spec.architecture);
-  json after = MeaningOf(wanted, is.spec.architecture);
+  const json before = MeaningOf(is, is.spec);
+  json after = MeaningOf(wanted, is.spec);
   after["agent"] = wanted.spec.agent.value_or(is.spec.has_agent);
   after["hyperv"] = wanted.spec.hyperv.value_or(is.spec.has_hyperv);
+  if (is.spec.detects_firmware && wanted.spec.detects_firmware) after["uefi"] = before["uefi"];
   for (const auto& field : before.items())
     NoteDifference(differences, {field.key(), field.value(), after[field.key()], false});
   if (!HaveSameDisks(is, wanted, names))
@@ -170,6 +175,18 @@ std::vector<Difference> Compare(const Instance& is, const Instance& wanted, Imag
   }
   std::ranges::stable_sort(differences, {}, &Difference::field);
   return differences;
+}
+
+bool CanKeepDisks(const Instance& is, WantedInstance wanted) {
+  std::vector<DiskSpec>& disks = wanted.spec.disks;
+  const auto is_blank = [](const DiskSpec& disk) {
+    return disk.base.value_or("").empty() && disk.type != "cdrom";
+  };
+  while (disks.size() > is.disks.size() && is_blank(disks.back())) disks.pop_back();
+  for (std::size_t i = 0; i < std::min(disks.size(), is.disks.size()); ++i) {
+    if (is.disks[i].type == "disk") disks[i].size_gb = is.spec.disks[i].size_gb;
+  }
+  return HaveSameDisks(is, wanted, ImageNames::kSameWordsSameImage);
 }
 
 bool NeedsReplacement(const std::vector<Difference>& differences) {

@@ -22,7 +22,11 @@ Instance AsRequested(Instance instance);
 /// Returns the fields in which `is` differs from `wanted`. `is` comes from AsRequested(), and the
 /// networks of `wanted` were looked up. An address, a MAC address or a list of open ports or
 /// sources that `wanted` does not name is no difference. Names and states are not compared.
-std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names);
+std::vector<Difference> Compare(const Instance& is, const WantedInstance& wanted, ImageNames names);
+
+/// Returns whether the disks of `wanted` differ from those of `is` only in their sizes, and in
+/// blank ones at the end.
+bool CanKeepDisks(const Instance& is, WantedInstance wanted);
 
 /// Returns whether any of the fields cannot be changed in place.
 bool NeedsReplacement(const std::vector<Difference>& differences);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <map>
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/new_instance.h"
+#include "node/control/instances/restart.h"
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
@@ -57,9 +59,9 @@ Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
 }
 
 Result<Successor> CheckImagesOf(Context& context, const Request& request) {
-  Instance wanted = TRY(ParseInstanceRequest(request.body, request.caller));
+  WantedInstance wanted = TRY(ParseInstanceRequest(request.body, request.caller));
   TRY(ResolveBases(context, request.caller, wanted));
-  return Successor::Admit(context, std::move(wanted));
+  return Successor::Admit(context, Instance{std::move(wanted)});
 }
 
 /// A real create learns of a bad image only on its node, when other steps may have deleted disks.
@@ -74,6 +76,16 @@ Result<void> TryNewInstance(Context& context, const Request& request) {
   return std::unexpected(InTermsOf(request.body, usable.error()));
 }
 
+/// A restart counts as finished at once, so that later steps get what it frees.
+Result<ChangeView> TryInstanceChange(Context& context, const Request& request,
+                                     const Instance& instance) {
+  ChangeView change = TRY(ChangeInstance(context, request, instance));
+  if (change.verdict == ChangeVerdict::kRestart)
+    TRY(CompleteRestart(context, TRY(context.store.instances.Find(instance.uuid)),
+                        store::Finish::kCommit));
+  return change;
+}
+
 Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
                                    const DryRunStep& step) {
   if (!step.uuid) {
@@ -82,9 +94,13 @@ Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
   }
   const Instance instance =
       TRY(Owned(request.caller, step, context.store.instances.Find(InstanceId(*step.uuid))));
-  if (!step.request.is_null()) return ChangeInstance(context, request, instance);
+  if (!step.request.is_null()) return TryInstanceChange(context, request, instance);
   TRY(PretendDeleted(context, instance));
-  return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
+  ChangeView change{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
+  for (const KeptDisks& kept : TRY(context.store.kept_disks.List({.uuid = instance.uuid})))
+    change.undo_s = std::llround(kept.kept_until - kept.kept_at);
+  if (instance.was_built()) change.keeps_old_disks = change.undo_s > 0;
+  return change;
 }
 
 /// A group makes its members later. Plain instances stand in for numbers `first` to `last`, so that
@@ -92,10 +108,10 @@ Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
 Result<void> TryNewMembers(Context& context, const Request& request, const Group& group,
                            std::int64_t first, std::int64_t last) {
   for (std::int64_t number = first; number <= last; ++number) {
-    Instance member = TRY(DescribeMember(context, group, number));
+    WantedInstance member = TRY(DescribeMember(context, group, number));
     member.member = {};
     if (number == first) {
-      const auto usable = Successor::Admit(context, member);
+      const auto usable = Successor::Admit(context, Instance{member});
       if (!usable) return InMember(request.body, usable.error());
     }
     NewInstance placeholder{member, FromImages(), NewGuest()};
@@ -161,25 +177,27 @@ bool DeletesMachine(const DryRunStep& step) {
 bool MayWorkLater(const DryRunStep& step, const Error& error) {
   if (error.reason == Reason::kNameInUse) return step.kind == ObjectKind::kInstance;
   return step.kind != ObjectKind::kNetwork &&
-         (error.code == Code::kNoCapacity || error.reason == Reason::kAddressInUse);
+         (error.code == Code::kNoCapacity || error.reason == Reason::kAddressInUse ||
+          error.reason == Reason::kMustPurge);
 }
 
 /// Unpublishes the ports that the step takes from its object, and returns them. The step has been
 /// tried before, so the object is the caller's.
-Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
-  std::vector<int> given_up;
+Result<std::vector<json>> GiveUpPorts(Context& context, const DryRunStep& step) {
+  std::vector<json> given_up;
   if (!step.uuid) return given_up;
   const auto wanted = TRY(ReadAnswer<std::vector<PortCreate>>(
       IsGiven(step.request, "ports") ? step.request["ports"] : json::array()));
+  // A range of which a part stays must pass its sources on.
   const auto stays = [&wanted](const PublishedPort& port) {
-    return std::ranges::contains(wanted, port.port, &PortCreate::port);
+    return FindOverlap(wanted, port.range()) != wanted.end();
   };
   if (step.kind == ObjectKind::kGroup) {
     const Group group = TRY(context.store.groups.Find(GroupId(*step.uuid)));
     for (const PublishedPort& port : group.published) {
       if (stays(port)) continue;
-      TRY(context.store.groups.Unpublish(group.uuid, port.port));
-      given_up.push_back(port.port);
+      TRY(context.store.groups.Unpublish(group.uuid, port.range()));
+      given_up.push_back(Encoded(port.range()));
     }
     return given_up;
   }
@@ -187,8 +205,10 @@ Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
        TRY(context.store.interfaces.List({.instance = InstanceId(*step.uuid)}))) {
     for (const PublishedPort& port : nic.published) {
       if (stays(port)) continue;
-      TRY(context.store.interfaces.Unpublish(nic.uuid, port.port));
-      given_up.push_back(port.port);
+      TRY(context.store.interfaces.Unpublish(nic.uuid, port.range()));
+      // One request closes a port on all networks.
+      const json range = Encoded(port.range());
+      if (!std::ranges::contains(given_up, range)) given_up.push_back(range);
     }
   }
   return given_up;
@@ -231,7 +251,7 @@ Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& calle
   std::vector<StepOutcome> outcomes;
   std::map<std::size_t, Error> put_off;
   std::set<std::size_t> due;
-  std::map<std::size_t, std::vector<int>> given_up;
+  std::map<std::size_t, std::vector<json>> given_up;
   for (std::size_t i = 0; i < steps.size(); ++i) due.insert(i);
   while (!due.empty() || (put_off.size() > 1 && given_up.empty())) {
     if (due.empty()) {
@@ -263,7 +283,7 @@ Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& calle
       for (const auto& waiting : std::exchange(put_off, {})) due.insert(waiting.first);
     }
     outcomes.push_back({*std::move(change), static_cast<std::int64_t>(number),
-                        given_up.contains(number) ? given_up[number] : std::vector<int>(),
+                        given_up.contains(number) ? given_up[number] : std::vector<json>(),
                         std::move(warnings)});
   }
   if (!put_off.empty()) return InStep(put_off.begin()->first, put_off.begin()->second);

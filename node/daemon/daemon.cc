@@ -220,7 +220,8 @@ Result<void> Daemon::JoinCluster() {
                         {.on_nudged =
                              [this] {
                                core_.rows.Refresh();
-                               files_.copies.Wake();
+                               files_.repair.LookForRequests();
+                               files_.copies.OnNudge();
                              },
                          .on_peers_changed =
                              [this] {

@@ -89,7 +89,7 @@ class Daemon {
   const api::Wake wake_ = [this](const NodeId& node) { WakeNode(node); };
   FileParts files_{core_, wake_};
   NetworkParts networks_{core_, wake_};
-  GuestParts guests_{core_, files_, networks_, std::bind_front(&Daemon::Report, this)};
+  GuestParts guests_{core_, files_, networks_, wake_, std::bind_front(&Daemon::Report, this)};
   ApiParts front_{core_, files_, networks_, guests_, wake_};
 
   /// It has the key of RefreshCertificates(), because both write the same files.

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <string>
 #include <utility>
@@ -116,6 +117,15 @@ void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
   }
 }
 
+health::Values::Host ReadHost(const Core& core, const FileParts& files) {
+  health::Values::Host host = ReadHostValues(core.config, core.cluster_id, *core.accelerator);
+  host.write_latency = core.disk_probe.latency();
+  // The node erases kept disks when it needs their space.
+  if (host.storage_free_bytes)
+    *host.storage_free_bytes += static_cast<double>(files.disposal.KeptContents().bytes);
+  return host;
+}
+
 }  // namespace
 
 health::Values ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
@@ -133,7 +143,7 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
                                      .mesh_encrypted = networks.meshes.IsEncrypted(),
                                      .lossy_peers = networks.meshes.LossyPeers(),
                                      .unreached_peers = networks.meshes.UnreachedPeers()},
-                        .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
+                        .host = ReadHost(core, files),
                         .calls = front.api.router.totals(),
                         .passes = guests.reconciler.passes(),
                         .blobs_out_of_reach = files.copies.out_of_reach(),
@@ -147,7 +157,6 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
     values.certificate_expires = first.time;
     values.expiring_certificate = first.of;
   }
-  values.host.write_latency = core.disk_probe.latency();
   AddInstanceFindings(guests, values.findings);
   if (const auto damaged = files.repair.failures(); !damaged.empty()) {
     values.findings.push_back(
@@ -155,9 +164,6 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
          fmt::format("damaged files that cannot be repaired: {}", damaged.size()),
          damaged.front()});
   }
-  if (core.deserves_backup && health::LacksFirstBackup(core.rows.Last()->cluster))
-    values.findings.push_back(
-        {&health::kBackupOld, "snapshots and uploads have never been backed up"});
   AddNetworkFindings(networks, values.findings);
   if (const std::string which = networks.addresses.conflicts(); cluster.serving && !which.empty())
     values.findings.push_back(
@@ -167,6 +173,10 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   AddUpdateFindings(*core.updates.Read(), values.findings);
   if (const std::string why = front.notifier.problem(); !why.empty())
     values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});
+  if (!notify::DecodeTargets(core.rows.Last()->cluster.notifications).paused_heartbeat.empty())
+    values.findings.push_back({&health::kHeartbeatPaused, "the recovery has paused the heartbeat"});
+  values.findings.append_range(
+      core.database_restarts.Read()->Judge(std::chrono::steady_clock::now()));
   AddStalledJobs(core.jobs.stalled(), values.findings);
   if (IsOwnDatabase(core.config)) AddOwnReplicaFindings(values.findings);
   // Without the database, the numbers are out of date.

@@ -24,6 +24,7 @@
 #include "node/reconcile/instances/due_instances.h"
 #include "node/reconcile/lost_nodes.h"
 #include "node/store/expiry_pause.h"
+#include "node/store/instances/undo_offers.h"
 #include "node/store/reap.h"
 
 namespace sf {
@@ -114,7 +115,7 @@ Result<void> Daemon::Heartbeat() {
 }
 
 void Daemon::FollowRows(const store::FreshRows& rows) {
-  log::IfFailed("pausing expiry", core_.expiry.Watch(rows));
+  log::IfFailed("pausing expiry", core_.expiry.Watch(*rows));
   files_job_->Wake();
   FollowKeys(rows->cluster.key_ring);
   FollowDatabaseHosts(core_.config, core_.store->database, rows->cluster.database_hosts);
@@ -122,9 +123,11 @@ void Daemon::FollowRows(const store::FreshRows& rows) {
   log::IfFailed("using TLS to the database", trusts);
   if (trusts == true) core_.store->database.Reconnect();
   if (rows->cluster.rotation != *rotation_.Read()) secrets_job_.Wake();
-  if (!core_.expiry.Allows(*rows)) return;
+  const auto now = core_.expiry.TimeOf(*rows);
+  if (!now) return;
   const auto view = core_.view();
-  for (const NodeId& node : reconcile::DeleteDue(core_.store->instances, rows, *view, core_.self)) {
+  for (const NodeId& node :
+       reconcile::DeleteDue(core_.store->instances, rows, *now, *view, core_.self)) {
     WakeNode(node);
   }
 }
@@ -167,8 +170,9 @@ void Daemon::FollowKeys(const std::string& key_ring) {
 
 // Does not wait for an answer: a lost hint delays that node by one period.
 void Daemon::WakeNode(const NodeId& node) {
-  if (node == core_.self) return core_.rows.Refresh();
-  core_.loop.Post([this, node] { core_.cluster->Nudge(node); });
+  if (node != core_.self) return core_.loop.Post([this, node] { core_.cluster->Nudge(node); });
+  core_.rows.Refresh();
+  files_.repair.LookForRequests();
 }
 
 // Announces the findings of a pass to the other nodes.
@@ -193,7 +197,7 @@ void Daemon::FollowUplink() {
   net::Uplink uplink = DetectUplink(core_.config, *core_.uplink.Read());
   if (uplink == *core_.uplink.Read()) return;
   log::Info("the host's network has changed egress_nic={} dns_server={}", uplink.nic,
-            uplink.dns_server);
+            ToString(uplink.dns_servers));
   core_.uplink.Write(std::move(uplink));
   networks_.services.Wake();
   networks_.public_ports.Wake();
@@ -214,47 +218,53 @@ void Daemon::ReadUsage() {
 
 Result<void> Daemon::TendFiles() {
   const auto reap_uploads = [this]() -> Result<void> {
-    if (files_.uploads.Idle().empty() || !core_.expiry.Allows(*TRY(core_.rows.Known()))) return {};
-    return reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads);
+    if (files_.uploads.Idle().empty()) return {};
+    const auto now = core_.expiry.TimeOf(*TRY(core_.rows.Known()));
+    if (!now) return {};
+    return reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads, *now);
   };
   const auto put_back = [this]() -> Result<void> {
     if (!TRY(files_.disposal.PutBackBlobs())) return {};
     return files_.shelf.RecordHeld();
   };
   return JoinErrors({files_.disposal.NoteNames(*core_.rows.Last()),
-                     files_.disposal.RecordLostDisks(), reap_uploads(), put_back()});
+                     files_.disposal.AdoptOlderEntries(), files_.disposal.RecordLostDisks(),
+                     reap_uploads(), put_back(), files_.shelf.KeepHeadroom()});
 }
 
 Result<void> Daemon::Maintain() {
   core_.accelerator->Choose();
   guests_.power.ForgetOldKills();
   malloc_trim(0);  // Returns memory to the host that was needed only at peak times.
-  const auto freed = files_.shelf.MakeRoom();
+  const auto made_room = files_.shelf.MakeRoom();
   // The other steps run only if the database is that of this cluster.
   const auto rows = TRY(core_.rows.Fresh());
+  const auto freed = JoinErrors({made_room, files_.shelf.RemoveEnded(rows),
+                                 store::undo_offers::ProtectInstances(core_.store->database)});
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
-  const bool reaps = housekeeper != nullptr && housekeeper->self;
-  if (core_.expiry.Allows(*rows)) {
-    return JoinErrors({freed,
-                       reaps ? store::Reap(*core_.store, core_.config.event_days) : Result<void>(),
-                       files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
-  }
-  if (!reaps) return JoinErrors({freed, BringBooksUpToDate()});
-  return JoinErrors({freed, store::ReapNames(*core_.store),
-                     store::ShortenExpiryPause(core_.store->database, kMaintenancePeriod),
+  const auto now = core_.expiry.TimeOf(*rows);
+  const auto keep_house = [&]() -> Result<void> {
+    if (housekeeper == nullptr || !housekeeper->self) return {};
+    const auto reaped = store::Reap(*core_.store, now, core_.config.event_days);
+    if (now) return reaped;
+    return JoinErrors(
+        {reaped, store::ShortenExpiryPause(core_.store->database, kMaintenancePeriod)});
+  };
+  return JoinErrors({freed, keep_house(),
+                     now ? files_.disposal.Age(kMaintenancePeriod, *now) : Result<void>(),
                      BringBooksUpToDate()});
 }
 
 Result<void> Daemon::BackUpDaily() {
   if (!IsBackupDue(core_.config, core_.cluster_id)) return {};
   const auto rows = TRY(core_.rows.Fresh());  // The database must be that of this cluster.
-  return KeepDailyBackups(core_.config, core_.cluster_id, /*prunes=*/core_.expiry.Allows(*rows));
+  return KeepDailyBackups(core_.config, core_.cluster_id, core_.expiry.TimeOf(*rows));
 }
 
 Result<void> Daemon::RequestDueSnapshot() {
   const auto rows = TRY(core_.rows.Fresh());
-  if (core_.expiry.Allows(*rows))
+  if (core_.expiry.TimeOf(*rows))
     return control::RequestDueSnapshot(front_.control, rows, Series::kCounted);
   // Without a recorded pause, the guard decides within minutes whether there is one.
   if (rows->cluster.expiry_pause.empty()) return {};
@@ -268,11 +278,13 @@ Result<void> Daemon::BringBooksUpToDate() {
   // Files without a row are removed, so the rows must be those of this cluster.
   const auto rows = TRY(core_.rows.Fresh());
   const auto delete_old_files = [&]() -> Result<void> {
-    if (!core_.expiry.Allows(*rows)) return {};
+    const auto time = core_.expiry.TimeOf(*rows);
+    if (!time) return {};
     compute::SweepDomainLogs(core_.cluster_id,
                              [&](const InstanceId& id) { return rows->instances.contains(id); });
-    return JoinErrors({files_.disposal.DisposeOfBlobs(rows),
-                       reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads)});
+    return JoinErrors(
+        {files_.disposal.DisposeOfBlobs(rows, *time),
+         reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads, *time)});
   };
   TRY(JoinErrors({files_.shelf.RecordHeld(), files_.fetcher.ForgetClaims(), delete_old_files()}));
   books_due_ = now + kBooksPeriod;

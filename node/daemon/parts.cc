@@ -2,11 +2,13 @@
 #include "node/daemon/parts.h"
 
 #include "compute/process_usage.h"
+#include "images/integrity.h"
 #include "node/api/forwarding/peer_health.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
 #include "node/control/groups/group_members.h"
+#include "node/control/instances/restart.h"
 #include "node/daemon/health_values.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
@@ -47,6 +49,38 @@ images::ShortNames ShortNamesOf(const Core& core) {
   return *images::ReadShortNames(core.templates, core.config.guest_architecture);
 }
 
+control::Context ControlOf(Core& core, FileParts& files, const api::Wake& wake) {
+  return {.store = *core.store,
+          .rows = core.rows,
+          .short_names = ShortNamesOf(core),
+          .cluster = core.view,
+          .wake = wake,
+          .fetch_image =
+              [&core, wake](const NamespaceId& owner, const std::string& url) {
+                return control::RequestImage(*core.store, NodeForImages(*core.view(), core.self),
+                                             wake, owner, url);
+              },
+          .check_image =
+              [&files](const store::Store& store, const NamespaceId& owner,
+                       const std::string& url) { return files.access.Check(store, owner, url); },
+          .shares_ports = core.config.publish_address.has_value(),
+          .gives_agent = core.config.guest_agent,
+          .architecture = core.config.guest_architecture,
+          .lost_grace = core.config.node_lost_grace};
+}
+
+reconcile::RestartSteps RestartStepsOf(control::Context& context) {
+  return {.complete = std::bind_front(control::CompleteRestart, std::ref(context)),
+          .wake = context.wake};
+}
+
+Result<http::BodyStream> OpenMovingFile(const reconcile::MoveSender& sender, const NodeId& reader,
+                                        const InstanceId& id, const std::string& move,
+                                        const std::string& file) {
+  auto stream = TRY(sender.Open(reader, id, move, file));
+  return http::BodyStream{stream.bytes, std::move(stream.write)};
+}
+
 }  // namespace
 
 FileParts::FileParts(Core& core, const api::Wake& wake)
@@ -63,7 +97,10 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
               .publish_address = core.config.publish_address}),
       uploads(core.config.storage_path / "blobs/uploads",
               {core.config.upload_max_bytes, [this] { return shelf.KeptFree(); }},
-              [this](std::uint64_t bytes) { (void)shelf.MakeRoom(bytes); }),
+              [this, &core](const std::string& uuid, std::uint64_t bytes) {
+                const auto upload = core.store->uploads.Find(UploadId(uuid));
+                (void)shelf.MakeRoom(bytes, upload ? upload->name_space : NamespaceId());
+              }),
       peers(core.self, core.read_keys, core.view, core.authorities),
       copier({.can_reach = std::bind_front(&api::PeerBlobs::CanReach, &peers),
               .read = std::bind_front(&api::PeerBlobs::Read, &peers)},
@@ -87,7 +124,10 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
                .copier = copier,
                .cluster = core.view,
                .metrics = core.metrics}),
-      scrub(core.config.storage_path),
+      scrub(core.config.storage_path / "scrub.json", std::chrono::days(30),
+            [&core] { return images::FilesToVerify(core.config.storage_path); }),
+      base_scrub(core.config.storage_path / "scrub-bases.json", std::chrono::weeks(1),
+                 [this] { return shelf.BasesInUse(); }),
       repair({.storage = core.config.storage_path,
               .loop = core.loop,
               .workers = core.workers,
@@ -103,7 +143,6 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
               .shelf = shelf,
               .fetcher = fetcher,
               .most_copies = core.limits.copies,
-              .wake_other = wake,
               .on_plan = [this] { repair.LookForRequests(); },
               .metrics = core.metrics}) {}
 
@@ -160,7 +199,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
                                            !core.config.node_mesh_nic.empty());
                 }}) {}
 
-GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
+GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks, const api::Wake& wake,
                        reconcile::Reconciler::Report report)
     : hypervisor(core.config.libvirt_uri, core.cluster_id),
       hardware(core.templates, core.config.guest_architecture),
@@ -170,9 +209,10 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
            .instances_folder = core.config.storage_path / "instances",
            .virt_type = [&core] { return core.accelerator->Choose(); },
            .console_address = core.config.console_address,
-           .dns_server = [&core] { return core.uplink.Read()->dns_server; },
+           .dns_servers = [&core] { return core.uplink.Read()->dns_servers; },
            .iops = core.config.guest_iops,
            .pci_devices = [this] { return hardware.Describe(1).devices; }},
+      control(ControlOf(core, files, wake)),
       agents({.workers = core.workers,
               .store = *core.store,
               .rows = core.rows,
@@ -190,6 +230,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                .plugs = {.join = std::bind_front(&reconcile::MeshKeeper::Join, &networks.meshes),
                          .leave = std::bind_front(&reconcile::MeshKeeper::Leave, &networks.meshes)},
                .flush = std::bind_front(&reconcile::Agents::Flush, &agents),
+               .give_way = std::bind_front(control::GiveWay, std::ref(control)),
                .templates = core.templates,
                .metrics = core.metrics}),
       power(
@@ -203,6 +244,20 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
            .workers = core.workers,
            .metrics = core.metrics,
            .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents)}),
+      restarts({.settings = host,
+                .store = *core.store,
+                .rows = core.rows,
+                .hypervisor = hypervisor,
+                .power = power,
+                .steps = RestartStepsOf(control)}),
+      move_sender(host, *core.store, files.cache),
+      move_receiver({.settings = host,
+                     .store = *core.store,
+                     .rows = core.rows,
+                     .cache = files.cache,
+                     .shelf = files.shelf,
+                     .read = std::bind_front(&api::PeerBlobs::ReadMovingFile, &files.peers),
+                     .steps = RestartStepsOf(control)}),
       snapshot_taker({.settings = host,
                       .shelf = files.shelf,
                       .store = *core.store,
@@ -225,6 +280,8 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                   .cache = files.cache,
                   .builder = builder,
                   .power = power,
+                  .restarts = restarts,
+                  .moves = move_receiver,
                   .disposal = files.disposal,
                   .fetcher = files.fetcher,
                   .snapshot_taker = snapshot_taker,
@@ -232,7 +289,8 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                   .settings = host,
                   .limits = core.limits,
                   .metrics = core.metrics,
-                  .report = std::move(report)}),
+                  .report = std::move(report),
+                  .on_snapshot = [&files] { files.copies.OnSnapshotTaken(); }}),
       local({.self = core.self,
              .instances_folder = host.instances_folder,
              .screen_host = ScreenHost(core.config),
@@ -247,24 +305,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
                    const api::Wake& wake)
-    : control{
-          .store = *core.store,
-          .rows = core.rows,
-          .short_names = ShortNamesOf(core),
-          .cluster = core.view,
-          .wake = wake,
-          .fetch_image =
-              [&core, wake](const NamespaceId& owner, const std::string& url) {
-                return control::RequestImage(*core.store, NodeForImages(*core.view(), core.self),
-                                             wake, owner, url);
-              },
-          .check_image =
-              [&files](const store::Store& store, const NamespaceId& owner,
-                       const std::string& url) { return files.access.Check(store, owner, url); },
-          .shares_ports = core.config.publish_address.has_value(),
-          .gives_agent = core.config.guest_agent,
-          .architecture = core.config.guest_architecture,
-          .lost_grace = core.config.node_lost_grace},
+    : control(guests.control),
       api({.store = *core.store,
            .rows = core.rows,
            .control = control,
@@ -298,6 +339,7 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .wake = wake,
            .ping = std::bind_front(&reconcile::NetworkServices::Ping, &networks.services),
            .connect = std::bind_front(&reconcile::NetworkServices::Connect, &networks.services),
+           .moving_file = std::bind_front(OpenMovingFile, std::cref(guests.move_sender)),
            .usage = guests.usage,
            .processes = [&core] { return compute::MeasureProcesses(core.cluster_id); },
            .health_report = [this] { return monitor.Report(); },

@@ -19,6 +19,7 @@
 #include "node/daemon/storage_lock.h"
 #include "node/daemon/unclean_starts.h"
 #include "node/health/monitor.h"
+#include "node/health/restart_counter.h"
 #include "node/notify/notifier.h"
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
@@ -51,7 +52,7 @@ struct Ground {
 struct Core : Ground {
   explicit Core(Ground ground) : Ground(std::move(ground)) {
     keys.Write(first.secrets.keys);
-    uplink.Write({config.node_egress_nic, config.dns_server});
+    uplink.Write({config.node_egress_nic, config.dns_servers});
   }
 
   const NodeId self{config.node_name};
@@ -70,7 +71,7 @@ struct Core : Ground {
   Published<health::Findings> reach_notices;
   Published<net::Uplink> uplink;  ///< `config` has only the values of the start.
   UncleanStarts unclean_starts{config.storage_path};
-  std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
+  Published<health::RestartCounter> database_restarts;
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
   std::unique_ptr<Cluster> cluster;  ///< It is null until the node joins, which is the last step.
@@ -97,6 +98,7 @@ struct FileParts {
   reconcile::BlobShelf shelf;
   reconcile::ImageFetcher fetcher;
   images::Scrub scrub;
+  images::Scrub base_scrub;  ///< Many snapshots depend on a base, so it is read more often.
   reconcile::ReplicaRepair repair;
   reconcile::CopyKeeper copies;
 };
@@ -117,16 +119,20 @@ struct NetworkParts {
 
 /// These parts manage the instances on this host.
 struct GuestParts {
-  GuestParts(Core& core, FileParts& files, NetworkParts& networks,
+  GuestParts(Core& core, FileParts& files, NetworkParts& networks, const api::Wake& wake,
              reconcile::Reconciler::Report report);
 
   compute::Hypervisor hypervisor;
   compute::UsageHistory usage;
   const HostHardware hardware;
   const reconcile::HostSettings host;
+  control::Context control;  ///< Restarts replace instances through it.
   reconcile::Agents agents;
   reconcile::InstanceBuilder builder;
   reconcile::PowerKeeper power;
+  reconcile::RestartKeeper restarts;
+  const reconcile::MoveSender move_sender;
+  reconcile::MoveReceiver move_receiver;
   reconcile::SnapshotTaker snapshot_taker;
   compute::SelfTest self_test;
   reconcile::BuildCheck build_check;

@@ -8,10 +8,9 @@
 #include "node/base/test_point.h"
 #include "node/control/instances/scheduled_snapshots.h"
 #include "node/daemon/daemon.h"
+#include "node/daemon/database_uptimes.h"
 #include "node/daemon/reach_notices.h"
 #include "node/health/conditions.h"
-#include "node/health/judge_rows.h"
-#include "node/store/backup_schedule.h"
 
 namespace sf {
 namespace {
@@ -113,7 +112,8 @@ void Daemon::AddDatabaseJobs() {
                .when =
                    [this] {
                      return registered_ && control::HasDueSnapshot(*core_.rows.Last(), core_.self);
-                   }},
+                   },
+               .follows_rows = true},
               [this] { return RequestDueSnapshot(); });
   api::KeyUses& key_uses = front_.api.context.auth.uses();
   jobs_.Every(10s, {.name = "use of keys", .when = [&key_uses] { return key_uses.HasUnsaved(); }},
@@ -133,14 +133,16 @@ void Daemon::AddHealthJobs() {
   jobs_.Every(20s, {.name = "health"}, WithoutResult([this] {
                 guests_.build_check.NoteSlowness(IsSlow(front_.monitor.TakeSample()));
               }));
-  jobs_
-      .Every(1h, {.name = "first backup"},
-             [this]() -> Result<void> {
-               if (health::LacksFirstBackup(core_.rows.Last()->cluster))
-                 core_.deserves_backup = TRY(store::DeservesBackup(core_.store->database));
-               return {};
-             })
-      .Wake();
+  // One node is enough, so the others need no connections for this.
+  jobs_.Every(30s / TestSpeedup(),
+              {.name = "database restarts",
+               .when = [this] { return serving_term_ != 0; },
+               .needs_database = false},
+              WithoutResult([this] {
+                health::RestartCounter counter = *core_.database_restarts.Read();
+                ReadDatabaseUptimes(core_.config, counter);
+                core_.database_restarts.Write(std::move(counter));
+              }));
   jobs_
       .Every(60s / TestSpeedup(), {.name = "reach of tenants"},
              [this]() -> Result<void> {
@@ -187,12 +189,14 @@ void Daemon::AddJobs() {
   jobs_.Every(30s,
               {.name = "files of down nodes", .when = [this] { return !AllAlive(*core_.view()); }},
               WithoutResult([this] { files_.copies.Wake(); }));
-  jobs_.Every(10s, {.name = "scrub", .needs_database = false}, WithoutResult([this] {
-                files_.scrub.Run(images::UnixNow(), [this](std::chrono::milliseconds time) {
-                  PeriodicJob::NoteProgress();
-                  return Pause(time, jobs_.stop_token());
-                });
-              }));
+  const auto pause = [this](std::chrono::milliseconds time) {
+    PeriodicJob::NoteProgress();
+    return Pause(time, jobs_.stop_token());
+  };
+  jobs_.Every(10s, {.name = "scrub", .needs_database = false},
+              [this, pause] { return files_.scrub.Run(images::UnixNow(), pause); });
+  jobs_.Every(10s, {.name = "scrub of bases"},
+              [this, pause] { return files_.base_scrub.Run(images::UnixNow(), pause); });
   files_job_ =
       &jobs_.OnDemand({.name = "files", .key = "maintenance"}, [this] { return TendFiles(); });
   jobs_.Every(10s, {.name = "uplink", .needs_database = false},

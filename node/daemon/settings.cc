@@ -21,6 +21,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/options/host_facts.h"
 #include "node/process/own_programs.h"
+#include "node/types/reach.h"
 
 namespace sf {
 namespace {
@@ -57,6 +58,8 @@ Result<void> MakeFolders(const std::filesystem::path& storage) {
   for (const auto& folder : {storage, storage / "instances", storage / "images"}) {
     TRY(MakeFolder(folder, Readable::kByAll));
   }
+  // A deletion on a full disk could not make it.
+  TRY(MakeFolder(storage / "kept", Readable::kByOwner));
   // QEMU also writes snapshots into the directories of older instances.
   auto directories = ListFolder(storage / "instances");
   directories.push_back(storage / "instances");
@@ -67,7 +70,8 @@ Result<void> MakeFolders(const std::filesystem::path& storage) {
 std::unique_ptr<store::Store> OpenStore(const Config& config) {
   return std::make_unique<store::Store>(
       ToDatabaseOptions(config), NodeId(config.node_name),
-      store::PortRange{config.console_ports.first, config.console_ports.last});
+      store::ConsolePorts{config.console_ports.first, config.console_ports.last},
+      config.blob_copies);
 }
 
 images::ImageLimits ToImageLimits(const Config& config,
@@ -188,6 +192,10 @@ NodeRecord DescribeNode(const Config& config, const std::string& egress_nic, con
   for (const IpAddress own : net::OwnIpv4Addresses()) node.addresses4.push_back(ToString(own));
   // Any node may come to answer at this address, so no guest on a LAN must get it.
   if (config.publish_address) node.addresses4.push_back(ToString(*config.publish_address));
+  node.publish_address = config.publish_address;
+  for (const Netblock& own : net::OwnIpv4Subnets()) {
+    if (IsPublicNetblock(ToString(own))) node.public_subnets.push_back(ToString(own));
+  }
   for (const Ipv6Address& own : net::OwnIpv6Addresses()) node.addresses6.push_back(ToString(own));
   node.virt_type = virt_type == compute::VirtType::kKvm ? "kvm" : "qemu";
   return node;

@@ -7,5 +7,7 @@ sf_library(sf_health
   judge_cluster.cc
   judge_node.cc
   judge_rows.cc
-  monitor.cc)
+  monitor.cc
+  restart_counter.cc
+  reference.cc)
 target_link_libraries(sf_health PUBLIC sf_cluster_view sf_store sf_model sf_types sf_base)

@@ -9,10 +9,15 @@
 
 namespace sf::health {
 
+inline constexpr std::string_view kTellAdministrator = "Contact an administrator if this persists.";
+
 /// Describes a kind of problem or notice. Each kind is an alert of
 /// node/package/monitoring/alerts.yml, and a test keeps the two lists equal.
 struct Condition {
   std::string_view name;  ///< This is the alert's name without "ShakenFist".
+  /// The cause and its effect on users, in Markdown, because only docs/reference.md shows it.
+  std::string_view meaning;
+  /// Each command in it is complete, with capitals for what the reader fills in.
   std::string_view remedy;
   /// Tenants get this remedy instead. They see a notice of their instances' nodes only if it is
   /// set.

@@ -10,11 +10,8 @@ namespace sf::health {
 /// that they have a metric.
 Findings JudgeRows(const store::Picture& rows);
 
-/// Returns why the scheduled snapshot of `instance` is a period late, or an empty text if it is
-/// not.
+/// Returns why the scheduled snapshot of `instance` is a period late or keeps failing, or else an
+/// empty text.
 std::string WhySnapshotIsLate(const Instance& instance, double now);
-
-/// Whether `setup` has made this cluster, and nobody has made or scheduled a backup with its files.
-bool LacksFirstBackup(const store::ClusterRows& cluster);
 
 }  // namespace sf::health

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 
 /// A value beyond one of these limits is a problem. A test keeps them equal to those of alerts.yml.
@@ -25,6 +26,9 @@ inline constexpr double kMaxCpuWaitShare = 0.1;
 /// A change waits for about a dozen writes.
 inline constexpr std::chrono::milliseconds kMaxWriteLatency{250};
 inline constexpr double kMinFreeDescriptors = 16;
-inline constexpr std::uint64_t kMaxUncleanStarts = 2;  ///< within a day
+inline constexpr std::uint64_t kMaxUncleanStarts = 2;   ///< within a day
+inline constexpr std::size_t kMaxDatabaseRestarts = 3;  ///< of one server, within a day
+/// The problem ends at this uptime. The notifier needs to see it twice.
+inline constexpr std::chrono::minutes kStableUptime{2};
 
 }  // namespace sf::health::thresholds

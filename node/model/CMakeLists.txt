@@ -10,7 +10,8 @@ sf_library(sf_model
   person.cc
   snapshot.cc
   snapshot_schedule.cc
-  lan.cc)
+  lan.cc
+  lineage.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)
 
 # This is a library of its own, so that the database's code does not depend on libvirt.

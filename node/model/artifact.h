@@ -34,6 +34,10 @@ struct Blob {
   /// Of a snapshot: false if the guest ran, and did not flush its file systems. Older releases
   /// left it unset.
   std::optional<bool> flushed = {};
+  NamespaceId user_data_of = {};  ///< see node/store/images/uncleaned_disks.h
+
+  /// Whether it is the copy of an instance's disk, as a saved or built image is.
+  bool is_snapshot() const { return flushed.has_value(); }
 };
 
 inline constexpr const char* kMissingFile = "its file is missing: no node has it";
@@ -44,6 +48,11 @@ struct ArtifactVersion {
   std::vector<std::string> instances;  ///< those whose disks use it
   std::int64_t references = 0;  ///< versions of existing artifacts and labels, and thin snapshots
 };
+
+/// The full name of a label, which is the source URL of its artifact.
+inline std::string LabelUrl(const NamespaceId& owner, const std::string& name) {
+  return "sf://label/" + owner.value + "/" + name;
+}
 
 /// An image from a URL, with its fetched versions. States: initial -> created -> deleted; error if
 /// no version could be fetched at all, until the next attempt.

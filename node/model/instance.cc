@@ -31,6 +31,8 @@ json ToJson(const InstanceSpec& spec) {
   stored["config_drive"] = spec.has_config_drive();
   stored["disks"] = ToApi(spec.disks);
   if (!spec.image_names.empty()) stored["image_names"] = spec.image_names;
+  if (!spec.nvram_blob.empty()) stored["nvram_blob"] = spec.nvram_blob.value;
+  if (!spec.tpm_blob.empty()) stored["tpm_blob"] = spec.tpm_blob.value;
   stored["replaces"] = spec.replaces.value;
   stored["new_devices"] = spec.new_devices;
   stored["has_agent"] = spec.has_agent;
@@ -40,10 +42,14 @@ json ToJson(const InstanceSpec& spec) {
   if (!spec.password_hash.empty()) stored["password_hash"] = spec.password_hash;
   if (spec.architecture != Architecture::kAmd64)
     stored["architecture"] = ToString(spec.architecture);
+  if (spec.detects_firmware) stored["detects_firmware"] = true;
+  if (spec.has_saved_image) stored["has_saved_image"] = true;
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
   if (spec.created_stopped) stored["created_stopped"] = true;
   if (!spec.lineage.empty()) stored["lineage"] = spec.lineage.value;
   if (!spec.guest_id.empty()) stored["guest_id"] = spec.guest_id.value;
+  if (!spec.user_data_of.empty()) stored["user_data_of"] = spec.user_data_of.value;
+  if (!spec.former_uuids.empty()) stored["former_uuids"] = Encoded(spec.former_uuids);
   if (spec.restored) stored["restored"] = Encoded(spec.restored);
   return stored;
 }
@@ -61,6 +67,8 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.disks = TRY(ReadAnswer<std::vector<DiskSpec>>(stored["disks"]));
   spec.image_names =
       TRY(ReadAnswer<std::vector<std::string>>(stored.value("image_names", json::array())));
+  spec.nvram_blob = BlobId(TRY(ReadField<std::string>(stored, "nvram_blob")));
+  spec.tpm_blob = BlobId(TRY(ReadField<std::string>(stored, "tpm_blob")));
   spec.replaces = InstanceId(TRY(ReadField<std::string>(stored, "replaces")));
   spec.new_devices = TRY(ReadField<bool>(stored, "new_devices"));
   spec.has_agent = TRY(ReadField<bool>(stored, "has_agent"));
@@ -74,10 +82,14 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.password_hash = TRY(ReadField<std::string>(stored, "password_hash"));
   spec.lifetime_s =
       TRY(ReadField<std::optional<std::int64_t>>(stored, "delete_after", {.least = 0}));
+  spec.detects_firmware = TRY(ReadField<bool>(stored, "detects_firmware"));
+  spec.has_saved_image = TRY(ReadField<bool>(stored, "has_saved_image"));
   spec.keeps_old_disks = TRY(ReadField<bool>(stored, "keeps_old_disks"));
   spec.created_stopped = TRY(ReadField<bool>(stored, "created_stopped"));
   spec.lineage = InstanceId(TRY(ReadField<std::string>(stored, "lineage")));
   spec.guest_id = InstanceId(TRY(ReadField<std::string>(stored, "guest_id")));
+  spec.user_data_of = NamespaceId(TRY(ReadField<std::string>(stored, "user_data_of")));
+  TRY(DecodeInto(stored.value("former_uuids", json::array()), spec.former_uuids, "former_uuids"));
   TRY(DecodeInto(stored.value("restored", json()), spec.restored, "restored"));
   return spec;
 }
@@ -99,11 +111,28 @@ InstanceId GuestIdOf(const Instance& instance) {
   return instance.spec.guest_id.empty() ? instance.uuid : instance.spec.guest_id;
 }
 
+InstanceId MachineIdOf(const Instance& instance) {
+  const std::vector<InstanceId>& former = instance.spec.former_uuids;
+  return former.empty() ? instance.uuid : former.front();
+}
+
+NamespaceId UserDataOwnerOf(const Instance& instance) {
+  const InstanceSpec& spec = instance.spec;
+  const bool has_own = !spec.user_data.value_or("").empty() || !spec.password_hash.empty();
+  return has_own ? spec.name_space : spec.user_data_of;
+}
+
 Creation CreationOf(const Instance& instance) {
   const bool is_first = instance.spec.replaces.empty() && instance.spec.lineage.empty();
   Creation creation = instance.creation;
   if (creation.at == 0 && is_first) creation.at = instance.created_at;
   return creation;
+}
+
+double DeletionTimeOf(const Instance& instance) {
+  if (!instance.lab_deadline || IsEnding(instance.state)) return instance.delete_at;
+  const double of_lab = instance.lab_deadline->at;
+  return instance.delete_at == 0 ? of_lab : std::min(instance.delete_at, of_lab);
 }
 
 double StopTimeOf(const Instance& instance) {
@@ -129,7 +158,7 @@ bool CanBeRevived(const Instance& instance) {
 }
 
 std::vector<InstanceDisk> DisksToMake(const Instance& instance) {
-  if (!instance.disks_from.empty()) return {};
+  if (!instance.disks_from.empty() || !instance.spec.former_uuids.empty()) return {};
   std::vector<InstanceDisk> disks = instance.disks;
   if (!instance.spec.restored) return disks;
   const std::vector<DiskSource>& sources = instance.spec.restored->disks;
@@ -170,14 +199,14 @@ std::int64_t DiskGb(const InstanceDisk& disk, std::uint64_t image_bytes) {
   return static_cast<std::int64_t>((image_bytes + kGigabyte - kUncounted - 1) / kGigabyte);
 }
 
-std::int64_t SpareGb(const Instance& instance, std::size_t position) {
+std::int64_t SpareGb(const WantedInstance& instance, std::size_t position) {
   if (instance.spec.restored) return 0;  // The snapshot includes it.
   const InstanceDisk& disk = instance.disks.at(position);
-  return position == 0 && disk.size_gb == 0 && disk.type == "disk" ? instance.spec.spare_disk_gb
-                                                                   : 0;
+  if (position > 0 || disk.size_gb > 0 || disk.type != "disk") return 0;
+  return instance.spec.SpareGbFor(instance.spec.spare_disk_gb);
 }
 
-std::int64_t DiskTotalGb(const Instance& instance) {
+std::int64_t DiskTotalGb(const WantedInstance& instance) {
   std::int64_t requested = 0;
   for (const DiskSpec& disk : instance.spec.disks) requested += disk.size_gb.value_or(0);
   return std::max(requested, instance.disk_gb);

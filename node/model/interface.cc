@@ -4,48 +4,73 @@
 #include <algorithm>
 #include <cctype>
 
+#include "node/types/error.h"
+
 namespace sf {
 namespace {
 
-/// If the port is not in `network`, a limit that it has in any other one counts.
-std::optional<Sources> SourcesOf(const std::vector<Interface>& interfaces, const NetworkId& network,
-                                 int number) {
-  std::optional<Sources> elsewhere;
-  for (const Interface& nic : interfaces) {
-    const auto port = std::ranges::find(nic.published, number, &PublishedPort::port);
-    if (port == nic.published.end()) continue;
-    if (nic.network == network) return SpecOf(*port).from;
-    if (!elsewhere) elsewhere = SpecOf(*port).from;
+bool Restricts(const PublishedPort& port, PortRange range) {
+  return port.range().Overlaps(range) && !port.from.is_all();
+}
+
+/// A range inherits the limit of any port in it, so that none of them opens.
+std::optional<Sources> SourcesOf(const std::vector<PublishedPort>& ports, PortRange range) {
+  for (const PublishedPort& port : ports) {
+    if (Restricts(port, range)) return port.from;
   }
-  return elsewhere;
+  return std::nullopt;
+}
+
+/// If the ports are not in `network`, a limit that they have in any other one counts.
+std::optional<Sources> SourcesOf(const std::vector<Interface>& interfaces, const NetworkId& network,
+                                 PortRange range) {
+  for (const Interface& nic : interfaces) {
+    for (const PublishedPort& port : nic.published) {
+      if (nic.network == network && port.range().Contains(range)) return SpecOf(port).from;
+    }
+  }
+  return SourcesOf(PublishedPortsOf(interfaces), range);
 }
 
 }  // namespace
 
 PublishedPort PortSpec::InPlaceOf(const std::vector<PublishedPort>& present) const {
-  const auto old = std::ranges::find(present, port, &PublishedPort::port);
-  return {port, to, is_public, from.value_or(old == present.end() ? Sources::All() : old->from),
-          protocol};
+  const auto sources = from ? from : SourcesOf(present, range());
+  return {port, to, is_public, sources.value_or(Sources::All()), protocol, last_port};
+}
+
+Result<void> PortSpec::CheckCanInherit(const std::vector<PublishedPort>& present) const {
+  if (from || range().is_single() || std::ranges::contains(present, range(), &PublishedPort::range))
+    return {};
+  const auto inherited = SourcesOf(present, range());
+  for (const PublishedPort& other : present) {
+    if (!Restricts(other, range()) || other.from == inherited) continue;
+    return WrongField(
+        "ports", "has the range {}, whose ports now have different sources; give it its own from",
+        ToString(range()));
+  }
+  return {};
 }
 
 Result<PublishedPort> PortSpec::AddedTo(const std::vector<PublishedPort>& present) const {
   PublishedPort added = InPlaceOf(present);
-  const auto old = std::ranges::find(present, port, &PublishedPort::port);
+  const auto old = std::ranges::find(present, range(), &PublishedPort::range);
   if (old == present.end()) return added;
   const auto unnamed = Without(old->protocol, protocol);
   if (unnamed && (!Forwards(*old) || added.from != old->from)) {
     return Fail(Code::kConflict,
                 "port {0}{1} is published with other settings, and TCP and UDP share them; omit "
                 "the protocol to change both, or unpublish {0}{1} first",
-                port, SuffixOf(*unnamed));
+                ToString(range()), SuffixOf(*unnamed));
   }
   added.protocol = Union(protocol, old->protocol);
   return added;
 }
 
 PortSpec SpecOf(const PublishedPort& port) {
-  return {port.port, port.to, port.is_public,
-          port.from.is_all() ? std::nullopt : std::optional(port.from), port.protocol};
+  return {port.port,      port.to,
+          port.is_public, port.from.is_all() ? std::nullopt : std::optional(port.from),
+          port.protocol,  port.last_port};
 }
 
 std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
@@ -54,17 +79,29 @@ std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
   return ipv4 ? std::optional(interface.netblock6->AddressOf(*ipv4)) : std::nullopt;
 }
 
+std::vector<PublishedPort> PublishedPortsOf(const std::vector<Interface>& interfaces) {
+  std::vector<PublishedPort> ports;
+  for (const Interface& nic : interfaces) ports.append_range(nic.published);
+  return ports;
+}
+
+IngressSpec SpecOf(const Ingress& open) {
+  IngressSpec spec{.floating = !open.floating.empty()};
+  if (!open.open_ports.empty()) spec.open_ports = open.open_ports;
+  if (!open.floating_from.is_all()) spec.floating_from = open.floating_from;
+  for (const PublishedPort& port : open.published) spec.published.push_back(SpecOf(port));
+  return spec;
+}
+
 InterfaceSpec SpecOf(const Interface& interface) {
-  InterfaceSpec spec{.network_name = interface.network.value,
-                     .network = interface.network,
-                     .with_address = !interface.ipv4.empty(),
-                     .address = interface.ipv4,
-                     .mac = interface.mac,
-                     .model = interface.model,
-                     .floating = !interface.floating.empty()};
-  if (!interface.open_ports.empty()) spec.open_ports = interface.open_ports;
-  if (!interface.floating_from.is_all()) spec.floating_from = interface.floating_from;
-  for (const PublishedPort& port : interface.published) spec.published.push_back(SpecOf(port));
+  InterfaceSpec spec;
+  spec.ingress() = SpecOf(interface.ingress());
+  spec.network_name = interface.network.value;
+  spec.network = interface.network;
+  spec.with_address = !interface.ipv4.empty();
+  spec.address = interface.ipv4;
+  spec.mac = interface.mac;
+  spec.model = interface.model;
   return spec;
 }
 
@@ -91,7 +128,7 @@ std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
 void KeepPortSources(const std::vector<Interface>& old, std::vector<InterfaceSpec>& wanted) {
   for (InterfaceSpec& nic : wanted) {
     for (PortSpec& port : nic.published) {
-      if (!port.from) port.from = SourcesOf(old, nic.network, port.port);
+      if (!port.from) port.from = SourcesOf(old, nic.network, port.range());
     }
   }
 }

@@ -11,10 +11,15 @@ namespace sf {
 
 compute::Machine MachineOf(const InstanceSpec& spec);
 
-/// Returns the names and the buses that the disks of `instance` have in its machine.
-Result<compute::DeviceLayout> LayoutOf(const Instance& instance);
+/// Returns the names and the buses that the disks of `instance` have in its machine. They are named
+/// by position, unless NameDisksAsInGuest() has named them.
+Result<compute::DeviceLayout> LayoutOf(const WantedInstance& instance);
 
 /// Writes them into its disks.
-Result<void> NameDisks(Instance& instance);
+Result<void> NameDisks(WantedInstance& instance);
+
+/// Gives its disks the names that a guest with a CD has for them. Returns whether any has changed.
+/// Only the instance's node can call this, because it finds out which images are CDs.
+Result<bool> NameDisksAsInGuest(WantedInstance& instance);
 
 }  // namespace sf

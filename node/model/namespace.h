@@ -83,6 +83,7 @@ struct Namespace {
   NamespaceId parent = {};        ///< empty: none
   Limits budget = {};             ///< for the quotas of its children; empty: it can have none
   std::int64_t stop_after_s = 0;  ///< how long its instances run after a start; 0: for ever
+  bool nested_virtualization = false;
 };
 
 }  // namespace sf

@@ -37,10 +37,9 @@ std::string WarningAboutLanDhcp(const Instance& instance, const Interface& inter
 std::string HowToRenewNetworkSettings(const InstanceSpec& spec) {
   if (!spec.has_config_drive()) return "change the network settings in the guest";
   return fmt::format(
-      "if it is running and has cloud-init, run: sf instance execute {0} 'rm -f "
-      "/var/lib/cloud/instance/obj.pkl /var/lib/cloud/data/instance-id' && sf instance stop {0} && "
-      "sf instance start {0}",
-      ReferenceTo(spec.name_space.value, spec.name));
+      "if it is running and has cloud-init, run: sf instance execute {0} '{1}' && sf instance stop "
+      "{0} && sf instance start {0}",
+      ReferenceTo(spec.name_space.value, spec.name), kForgetCloudInitCache);
 }
 
 }  // namespace sf

@@ -49,6 +49,12 @@ std::set<Ipv6Address> PublicIpv6AddressesOf(const std::vector<NodeRecord>& nodes
   return addresses;
 }
 
+std::set<std::string> PublicSubnetsOf(const std::vector<NodeRecord>& nodes) {
+  std::set<std::string> subnets;
+  for (const NodeRecord& node : nodes) subnets.insert_range(node.public_subnets);
+  return subnets;
+}
+
 bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts) {
   return ("," + database_hosts).contains("," + node.ip + ":");
 }

@@ -64,18 +64,22 @@ struct NodeRecord {
   std::string mesh_problem = {};  ///< of that encryption
   std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
   Hardware hardware = {};
-  std::int64_t undo_s = 0;                   ///< its option UNDO_TIME
-  std::string public_url = {};               ///< of its API, with the name in API_PUBLIC_CERT
-  std::string rotation = {};                 ///< identifies the shared secrets in use there
-  std::string public_ip6 = {};               ///< empty: it has no way out by IPv6
-  std::vector<std::string> addresses4 = {};  ///< all, except the loopback ones
-  std::vector<std::string> addresses6 = {};  ///< all, except the link-local ones
+  std::int64_t undo_s = 0;                        ///< its option UNDO_TIME
+  std::string public_url = {};                    ///< of its API, with the name in API_PUBLIC_CERT
+  std::string rotation = {};                      ///< identifies the shared secrets in use there
+  std::string public_ip6 = {};                    ///< empty: it has no way out by IPv6
+  std::vector<std::string> addresses4 = {};       ///< all, except the loopback ones
+  std::vector<std::string> addresses6 = {};       ///< all, except the link-local ones
+  std::vector<std::string> public_subnets = {};   ///< of its IPv4 addresses
+  std::optional<IpAddress> publish_address = {};  ///< its option PUBLISH_ADDRESS; not stored
   bool replica_has_space = false;  ///< Only the other replicas of the database read its column.
   Capacity released = {};          ///< by the stopped instances there: see ReleasedBy()
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);
 std::set<Ipv6Address> PublicIpv6AddressesOf(const std::vector<NodeRecord>& nodes);
+/// Returns the nodes' public IPv4 subnets. The reach "internet" leaves them out.
+std::set<std::string> PublicSubnetsOf(const std::vector<NodeRecord>& nodes);
 
 /// A UUID for clients that expect one. It is computed from the arguments, so all nodes give the
 /// same one without storing it.

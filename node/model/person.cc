@@ -23,7 +23,8 @@ constexpr auto kProviderFields = std::to_array<std::pair<const char*, std::strin
      {"email_claim", &SsoProvider::email_claim},
      {"authorization_endpoint", &SsoProvider::authorization_endpoint},
      {"token_endpoint", &SsoProvider::token_endpoint},
-     {"userinfo_endpoint", &SsoProvider::userinfo_endpoint}});
+     {"userinfo_endpoint", &SsoProvider::userinfo_endpoint},
+     {"end_session_endpoint", &SsoProvider::end_session_endpoint}});
 
 std::string LinkPrefix(const std::string& issuer) {
   return fmt::format("$oidc${}$", HexDigest(issuer, kDigestBytes));
@@ -55,6 +56,12 @@ std::string SsoProvider::ToSetting() const {
   nlohmann::json stored;
   for (const auto& [name, member] : kProviderFields) stored[name] = this->*member;
   return JsonText(stored);
+}
+
+// Gitea and Forgejo have this path. They send email_verified for each active account, and by
+// default anybody may register one with any address.
+bool SsoProvider::NeedsEmailClaim() const {
+  return email_claim.empty() && token_endpoint.ends_with("/login/oauth/access_token");
 }
 
 std::string SsoProvider::LinkTo(std::string_view subject) const {

@@ -75,7 +75,8 @@ std::string EncodeTargets(const Targets& targets) {
                    {"smtp_user", targets.smtp.user},
                    {"smtp_password", targets.smtp.password},
                    {"from", targets.from},
-                   {"heartbeat", targets.heartbeat}});
+                   {"heartbeat", targets.heartbeat},
+                   {"paused_heartbeat", targets.paused_heartbeat}});
 }
 
 Targets DecodeTargets(const std::string& setting) {
@@ -87,7 +88,8 @@ Targets DecodeTargets(const std::string& setting) {
             .smtp = {TextAt(fields, "smtp_url"), TextAt(fields, "smtp_user"),
                      TextAt(fields, "smtp_password")},
             .from = TextAt(fields, "from"),
-            .heartbeat = TextAt(fields, "heartbeat")};
+            .heartbeat = TextAt(fields, "heartbeat"),
+            .paused_heartbeat = TextAt(fields, "paused_heartbeat")};
   } catch (const nlohmann::json::exception&) {
     return {};
   }

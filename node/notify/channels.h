@@ -21,6 +21,7 @@ struct Targets {
   MailServer smtp = {};
   std::string from = {};  ///< of the mail; empty: the default
   std::string heartbeat = {};
+  std::string paused_heartbeat = {};  ///< A recovery moves the heartbeat's URL here.
 };
 
 std::string EncodeTargets(const Targets& targets);

@@ -137,7 +137,8 @@ void Notifier::Serve(const Targets& targets, const Channel& channel, SenderState
 }
 
 bool Notifier::IsNeeded() const {
-  return !options_.rows()->cluster.notifications.empty() || !state_.Read()->ledger.channels.empty();
+  return !ChannelsOf(DecodeTargets(options_.rows()->cluster.notifications)).empty() ||
+         !state_.Read()->ledger.channels.empty();
 }
 
 std::string Notifier::Report() const {

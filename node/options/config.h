@@ -70,7 +70,7 @@ struct Config {
   std::string public_address;   ///< Empty: that of the egress NIC.
   std::string node_egress_nic;  ///< Empty if there is no default route.
   std::string services_image;
-  std::string dns_server;  ///< Empty: guests get none.
+  std::vector<IpAddress> dns_servers;  ///< Empty: guests get none.
   int guest_flows = 0;
   std::uint64_t guest_bandwidth = 0;  ///< bytes a second
   int guest_iops = 0;

@@ -98,6 +98,15 @@ Result<void> SetPublishAddress(Config& config, const std::string& text) {
   return {};
 }
 
+Result<void> SetDnsServers(Config& config, const std::string& text) {
+  config.dns_servers.clear();
+  for (const std::string& server : SplitWords(text, ", ")) {
+    TRY(IsIpv4(server));
+    config.dns_servers.push_back(TRY(IpAddress::Parse(server)));
+  }
+  return {};
+}
+
 Result<void> SetConsolePorts(Config& config, const std::string& text) {
   const std::size_t dash = std::min(text.find('-'), text.size());
   const auto first = ParseNumber<int>(text.substr(0, dash), 1024, 65535);
@@ -137,7 +146,9 @@ Result<std::string> NodeIpAndLoopback(const HostFacts&, const Config& config) {
   return config.node_ip.empty() ? "127.0.0.1" : config.node_ip + ",127.0.0.1";
 }
 
-Result<std::string> DnsServer(const HostFacts& host, const Config&) { return host.dns_server; }
+Result<std::string> DnsServers(const HostFacts& host, const Config&) {
+  return ToString(host.dns_servers);
+}
 
 /// libvirtd serves only five calls at a time, so more starts would time out in its queue.
 Result<std::string> BuildsForCores(const HostFacts& host, const Config&) {
@@ -287,9 +298,11 @@ std::vector<ConfigOption> NetworkOptions() {
        "", SetPublishAddress},
       {"SERVICES_IMAGE", "NAME", "The Docker image of the network services. The node builds it.",
        "shakenfist-services:" + ThisVersion(), Text(&Config::services_image, IsNotEmpty)},
-      {"DNS_SERVER", "ADDRESS", "The DNS server that instances in networks with NAT get by DHCP.",
-       "the host's own; behind a local stub, the stub's upstream server",
-       Text(&Config::dns_server, IsIpv4OrEmpty), DnsServer},
+      {"DNS_SERVER", "ADDRESSES",
+       "The name servers for instances in networks with NAT, separated by commas. A later one is "
+       "asked if those before it do not answer.",
+       "the host's own; behind a local stub, the stub's upstream servers", SetDnsServers,
+       DnsServers},
   };
 }
 
@@ -337,8 +350,8 @@ std::vector<ConfigOption> InstanceOptions() {
        "the same\non all nodes.",
        "120", Seconds(&Config::node_lost_grace, 30, 86400)},
       {"UNDO_TIME", "SECONDS",
-       "How long this node keeps the disks of a rebuilt instance, so that its owner can undo the\n"
-       "rebuild. 0 deletes them when the new instance has started.",
+       "How long this node keeps the disks of a deleted or replaced instance, so that its owner\n"
+       "can restore them. With 0, it keeps none, and refuses no replacement for lack of space.",
        "86400", Seconds(&Config::undo_time, 0, 604800)},
       {"EVENT_DAYS", "DAYS",
        "How long events are kept, even for deleted objects. It must be the same on all nodes.",

@@ -102,7 +102,7 @@ HostFacts ReadHostFacts() {
   facts.address = DefaultRouteSource();
   facts.egress_nic = DefaultRouteNic();
   if (facts.address.empty()) facts.address = ReadOnlyAddress();
-  facts.dns_server = HostDnsServer();
+  facts.dns_servers = HostDnsServers();
   facts.cores = std::max(1U, std::thread::hardware_concurrency());
   return facts;
 }
@@ -120,7 +120,7 @@ bool NicHasAddress(const std::string& nic) {
   return ::ioctl(probe.get(), SIOCGIFADDR, &request) == 0;
 }
 
-std::string HostDnsServer() { return FindDnsServer(kResolvers); }
+std::vector<IpAddress> HostDnsServers() { return FindDnsServers(kResolvers); }
 
 std::string OnlyAddress(const std::vector<net::Link>& links,
                         const std::vector<net::LinkAddress>& addresses) {
@@ -134,7 +134,8 @@ std::string OnlyAddress(const std::vector<net::Link>& links,
   return found.size() == 1 ? ToString(*found.begin()) : "";
 }
 
-std::string FindDnsServer(const std::vector<std::filesystem::path>& files) {
+std::vector<IpAddress> FindDnsServers(const std::vector<std::filesystem::path>& files) {
+  std::vector<IpAddress> servers;
   for (const auto& path : files) {
     std::ifstream file(path);
     for (std::string line; std::getline(file, line);) {
@@ -142,12 +143,13 @@ std::string FindDnsServer(const std::vector<std::filesystem::path>& files) {
       std::string keyword, server;
       if (!(words >> keyword >> server) || keyword != "nameserver") continue;
       const auto address = IpAddress::Parse(server);
-      if (address && !IsLoopback(*address) && !IsLinkLocal(*address) && address->value != 0) {
-        return server;
-      }
+      if (address && !IsLoopback(*address) && !IsLinkLocal(*address) && address->value != 0 &&
+          !std::ranges::contains(servers, *address))
+        servers.push_back(*address);
     }
+    if (!servers.empty()) break;
   }
-  return "";
+  return servers;
 }
 
 int MtuOf(const std::string& nic) {

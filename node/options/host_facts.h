@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "net/link.h"
+#include "node/base/netblock.h"
 
 namespace sf {
 
@@ -19,14 +20,14 @@ struct HostFacts {
   std::map<std::string, std::string> nic_by_address;  ///< IPv4, without loopback.
   std::string egress_nic = {};                        ///< the default route's; may be empty
   unsigned cores = 1;
-  std::string dns_server = {};  ///< FindDnsServer()
+  std::vector<IpAddress> dns_servers = {};  ///< FindDnsServers()
 };
 
 HostFacts ReadHostFacts();
 
-/// These read only `egress_nic` and `dns_server`, which is cheap also on a host with many links.
+/// These read only `egress_nic` and `dns_servers`, which is cheap also on a host with many links.
 std::string DefaultRouteNic();
-std::string HostDnsServer();
+std::vector<IpAddress> HostDnsServers();
 
 /// Whether this link exists, and has an IPv4 address.
 bool NicHasAddress(const std::string& nic);
@@ -37,10 +38,10 @@ bool NicHasAddress(const std::string& nic);
 std::string OnlyAddress(const std::vector<net::Link>& links,
                         const std::vector<net::LinkAddress>& addresses);
 
-/// Finds a name server for guests in these files, which have the format of resolv.conf(5): the
-/// first one with an IPv4 address that other hosts can reach, so not a caching stub of this host.
-/// Returns an empty text if no file has one.
-std::string FindDnsServer(const std::vector<std::filesystem::path>& files);
+/// Finds name servers for guests: those with an IPv4 address that other hosts can reach, so not a
+/// caching stub of this host. They come from the first of these files that has any, in its order.
+/// The files have the format of resolv.conf(5).
+std::vector<IpAddress> FindDnsServers(const std::vector<std::filesystem::path>& files);
 
 /// 0 if there is no such link.
 int MtuOf(const std::string& nic);

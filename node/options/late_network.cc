@@ -73,13 +73,13 @@ Result<void> RememberAddress(const Config& config) {
 }
 
 net::Uplink DetectUplink(const Config& config, net::Uplink last) {
-  const auto detect = [&](const char* option, std::string (*find)(), std::string& value) {
+  const auto detect = [&](const char* option, auto find, auto& value) {
     if (!config.detected.contains(option)) return;
-    if (std::string found = find(); !found.empty()) value = std::move(found);
+    if (auto found = find(); !found.empty()) value = std::move(found);
   };
   // The floating addresses must stay on their LAN when a VPN takes the default route.
   if (!NicHasAddress(last.nic)) detect("NODE_EGRESS_NIC", DefaultRouteNic, last.nic);
-  detect("DNS_SERVER", HostDnsServer, last.dns_server);
+  detect("DNS_SERVER", HostDnsServers, last.dns_servers);
   return last;
 }
 

@@ -64,6 +64,7 @@ function(install_sf package overrides)
   endforeach()
   install(PROGRAMS ci/nightly ci/github ci/forgejo ci/gitlab
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples/ci)
+  install(FILES ci/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples/ci)
   install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} FILES_MATCHING PATTERN *.tf)
   install(PROGRAMS examples/sandbox.py DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples)
   install(FILES ${overrides} DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package})
@@ -95,7 +96,7 @@ if(NOT SF_CLIENT_ONLY)
   set_target_properties(sf-node PROPERTIES INSTALL_RPATH $ORIGIN/../libexec/shakenfist)
   set_target_properties(sf-services PROPERTIES INSTALL_RPATH $ORIGIN)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
-          libexec/load-database-profile libexec/in-database-profile
+          libexec/load-database-profile libexec/in-database-profile libexec/offsite-restic
           DESTINATION libexec/shakenfist)
   file(GLOB units CONFIGURE_DEPENDS units/*)
   foreach(unit IN LISTS units)

@@ -3,7 +3,8 @@
 
 function(sf_require_compiler name least version)
   if(version VERSION_LESS least)
-    message(FATAL_ERROR "This needs ${name} ${least} or later, not ${version}: see docs/installation.md")
+    message(FATAL_ERROR "This needs ${name} ${least} or later, not ${version}. Install it as docs/installation.md says, "
+                        "and then run: cmake --fresh --preset release")
   endif()
 endfunction()
 
@@ -16,9 +17,7 @@ if(NOT LINUX OR CMAKE_CXX_FLAGS MATCHES "-stdlib=libc")
   return()
 endif()
 
-if(NOT SF_GCC)
-  set(SF_GCC g++ CACHE STRING "The GCC whose C++ library clang uses")
-endif()
+find_program(SF_GCC g++ DOC "The GCC whose C++ library clang uses" REQUIRED)
 
 function(sf_ask_gcc result option)
   execute_process(COMMAND ${SF_GCC} ${option} OUTPUT_VARIABLE ${result} OUTPUT_STRIP_TRAILING_WHITESPACE

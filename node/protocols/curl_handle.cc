@@ -88,6 +88,8 @@ std::string CurlHandle::Explain(CURLcode code, int redirects) const {
     case CURLE_PARTIAL_FILE:
       return "the server closed the connection before the response was complete";
     case CURLE_GOT_NOTHING: return "the server closed the connection without a response";
+    case CURLE_SEND_ERROR:
+      return "the server closed the connection, or the network failed, during the request";
     case CURLE_ABORTED_BY_CALLBACK: return "cancelled";
     default: break;
   }

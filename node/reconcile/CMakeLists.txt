@@ -6,7 +6,7 @@ sf_library(sf_reconcile
   agents/agents.cc
   agents/boot_watch.cc
   disposal.cc
-  disposal_undo.cc
+  disposal_kept.cc
   expiry_guard.cc
   groups/group_keeper.cc
   groups/group_plan.cc
@@ -17,10 +17,13 @@ sf_library(sf_reconcile
   images/image_access.cc
   images/image_fetcher.cc
   images/snapshot_taker.cc
+  images/snapshot_taker_copy.cc
   instances/checkpoint_record.cc
+  instances/drive_keys.cc
   instances/due_instances.cc
   instances/instance_builder.cc
   instances/instance_removal.cc
+  instances/disk_names.cc
   instances/nvram.cc
   instances/pending_requests.cc
   instances/power_keeper.cc
@@ -48,10 +51,17 @@ sf_library(sf_reconcile
   groups/port_health.cc
   networks/services_heartbeat.cc
   images/blob_shelf_damage.cc
+  images/blob_shelf_deleted.cc
   images/damage_events.cc
   images/difference_plan.cc
   images/replica_repair.cc
   agents/guest_flush.cc
-  agents/running_command.cc)
+  agents/running_command.cc
+  instances/instance_config_drive.cc
+  instances/instance_disks.cc
+  instances/instance_domain.cc
+  instances/instance_takeover.cc
+  instances/move_files.cc
+  instances/restart_keeper.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
 
 #include "compute/instance_files.h"
@@ -12,6 +13,7 @@
 #include "node/base/number.h"
 #include "node/reconcile/instances/checkpoint_record.h"
 #include "node/store/access/leftovers.h"
+#include "node/store/images/deleted_blobs.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
 
@@ -45,6 +47,12 @@ std::chrono::duration<double> AgeOf(const Upload& upload) {
          std::chrono::duration<double>(upload.created_at);
 }
 
+/// Whether the disks in `folder` belonged to `id` before a restart.
+bool HadOwner(const fs::path& folder, const InstanceId& id) {
+  const compute::InstanceFiles files(folder.parent_path(), InstanceId(folder.filename().string()));
+  return ReadWhole(files.former_uuids()).value_or("").contains(id.value);
+}
+
 /// A job may wait long for its turn, and a restore may bring a row back meanwhile.
 bool IsStillAskedFor(const store::FreshRows& rows, const InstanceId& id, Ending ending) {
   const auto row = rows->instances.find(id);
@@ -70,11 +78,15 @@ Disposal::Disposal(NodeId self, const fs::path& storage, store::Store& store,
       rows_(rows),
       expiry_(expiry),
       blobs_(blobs),
-      lost_found_(storage) {
+      lost_found_(storage),
+      kept_(storage) {
   metrics.Gauge("shakenfist_lost_found_entries",
                 "Instances, uploads and snapshots that this node has set aside.", entries_);
   metrics.Gauge("shakenfist_lost_found_bytes", "Size of the files that this node has set aside.",
                 bytes_);
+  metrics.Gauge("shakenfist_kept_disks_bytes",
+                "Size of the disks that this node keeps after deletions and replacements.",
+                [this] { return kept_.Total().bytes; });
 }
 
 // Older releases wrote no nameplates.
@@ -96,63 +108,55 @@ Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId
     case store::SnapshotDebt::kFailed: return DiskFate(id, "its last snapshot has failed");
     case store::SnapshotDebt::kNone: break;
   }
-  switch (ending) {
-    case Ending::kOwnersWish: {
-      if (!TRY(store_.instances.KeepsDisks(id))) return DiskFate(id, "");
-      DiskFate fate(id, "its deadline has passed");
-      fate.has_expired_ = true;
+  if (ending == Ending::kFirstBuildFailed) return DiskFate(id, "");
+  if (ending == Ending::kBuiltAnew) return DiskFate(id, "its row asked for new disks");
+  const auto has_failed = [&id](const auto& row) {
+    return row.second->spec.replaces == id && !IsEnding(row.second->state);
+  };
+  if (ending != Ending::kSuccessorFailed || std::ranges::none_of(rows->instances, has_failed)) {
+    if (const auto row = TRY(store_.kept_disks.RowForDisksOf(id))) {
+      DiskFate fate(id, "");
+      fate.kept_as_ = *row;
       return fate;
     }
-    case Ending::kFirstBuildFailed: return DiskFate(id, "");
-    case Ending::kBuiltAnew: return DiskFate(id, "its row asked for new disks");
-    case Ending::kSuccessorFailed: return DiskFate(id, kNoSuccessorReason);
-    case Ending::kNoRow: break;
   }
-  return DecideWithoutRow(rows, id);
+  if (ending == Ending::kNoRow) return DecideWithoutRow(rows, id);
+  return DiskFate(id, ending == Ending::kOwnersWish ? "" : kNoSuccessorReason);
 }
 
 Result<DiskFate> Disposal::DecideWithoutRow(const store::FreshRows& rows,
                                             const InstanceId& id) const {
-  const bool was_wished = TRY(store::HasTombstone(store_.database, id.value));
+  if (TRY(store::HasTombstone(store_.database, id.value)) && !TRY(store_.kept_disks.AreWanted(id)))
+    return DiskFate(id, "");
   const bool was_replaced = std::ranges::any_of(rows->instances, [&](const auto& row) {
     return row.second->spec.replaces == id && row.second->was_built();
   });
-  if (!TRY(store_.undos.AreDisksWanted(id))) {
-    if (was_wished) return DiskFate(id, "");
-    return DiskFate(id, was_replaced ? "it was rebuilt while this node was down" : kNoRowReason);
-  }
-  if (!was_wished && !was_replaced) return DiskFate(id, kNoSuccessorReason);
-  DiskFate fate(id, "its owner may undo the rebuild");
-  fate.undo_until_ = rows->as_of;
-  for (const auto& [uuid, instance] : rows->instances) {
-    if (instance->undo.instance == id) fate.undo_until_ = instance->undo.until;
-  }
-  return fate;
+  return DiskFate(id, was_replaced ? "it was rebuilt while this node was down" : kNoRowReason);
 }
 
 Result<void> Disposal::Dispose(const DiskFate& fate) {
-  const fs::path folder = storage_ / "instances" / fate.instance_.value;
+  const fs::path folder = HomeOf(fate.instance_);
   if (!Exists(folder)) return {};
-  if (!fate.is_set_aside()) return RemoveAll(folder);
+  if (fate.is_erased()) return RemoveAll(folder);
   for (const fs::path& file : ListFolder(folder)) {
     if (compute::InstanceFiles::IsCopy(file)) TRY(RemoveAll(file));
   }
   // If the disks return, libvirt has forgotten their checkpoint.
   TRY(ForgetCheckpoint({storage_ / "instances", fate.instance_}));
-  if (fate.has_expired_) {
-    TRY(lost_found_.AddExpiredInstance(fate.instance_.value));
-    (void)store_.events.Add({Action::kDisksKept, fate.instance_, {{"node", self_.value}}});
-    return {};
-  }
-  const LostEntry entry =
-      TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_, fate.undo_until_));
-  if (entry.is_for_undo) return {};
-  Announce(entry, fate.reason_);
+  if (fate.kept_as_.empty()) return SetAsideDisks(folder, fate.reason_);
+  // After the restore of a backup, an instance may have been built twice.
+  if (const fs::path earlier = kept_.PathOf(fate.kept_as_.value); Exists(earlier))
+    TRY(SetAsideDisks(earlier, "its row asked for new disks"));
+  return kept_.Add(folder, fate.kept_as_.value);
+}
+
+Result<void> Disposal::SetAsideDisks(const fs::path& folder, const std::string& reason) {
+  Announce(TRY(lost_found_.AddInstance(folder, reason)), reason);
   return RecordLostDisks();
 }
 
 // All links are made before the first file is removed, because one blob may be the base of another.
-Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
+Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/, TrustedTime /*now*/) {
   const auto files = TRY(blobs_.Files());
   std::vector<std::string> digests;
   digests.reserve(files.size());
@@ -178,6 +182,28 @@ Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
   return {};
 }
 
+Result<void> Disposal::EndDeletedBlobs(const store::FreshRows& rows) {
+  return store::EndDeletedBlobs(store_.database, expiry_.TimeOf(*rows));
+}
+
+Result<void> Disposal::RemoveEndedBlobs(const store::FreshRows& /*rows*/) {
+  const auto files = TRY(blobs_.Files());
+  const auto digests = files | std::views::keys | std::ranges::to<std::vector>();
+  const std::set<std::string> known = TRY(store_.blobs.StoredAmong(digests));
+  for (const std::string& sha256 : digests) {
+    if (known.contains(sha256)) continue;
+    // Somebody may be storing the same bytes again.
+    const auto has_ended = [&]() -> Result<bool> {
+      if (!TRY(store_.blobs.StoredAmong({sha256})).empty()) return false;
+      return store::HasTombstone(store_.database, sha256,
+                                 AgeOf(storage_ / "blobs" / sha256).count());
+    };
+    if (TRY(blobs_.GiveUp(sha256, /*age=*/0s, has_ended)))
+      log::Info("a deleted blob was removed sha256={} bytes={}", sha256, files.at(sha256));
+  }
+  return {};
+}
+
 // An entry counts in whole GB, so that their number has a bound, too.
 Result<void> Disposal::RecordLostDisks() {
   const std::lock_guard lock(recording_);
@@ -192,20 +218,19 @@ Result<void> Disposal::RecordLostDisks() {
   return {};
 }
 
-Result<void> Disposal::Age(std::chrono::seconds elapsed) {
+Result<void> Disposal::Age(std::chrono::seconds elapsed, TrustedTime /*now*/) {
   uncounted_ += elapsed;
   if (uncounted_ < images::LostFound::kAgePeriod) return {};
   return lost_found_.Age(std::exchange(uncounted_, {}));
 }
 
-Disposal::Aside Disposal::SetAside() {
+std::set<InstanceId> Disposal::SetAside() {
   const auto entries = lost_found_.List();
-  Aside instances;
+  std::set<InstanceId> instances;
   std::uint64_t count = 0;
   std::uint64_t bytes = 0;
   for (const LostEntry& entry : entries) {
-    if (entry.is_instance) instances.all.emplace(entry.object);
-    if (entry.is_for_undo) instances.for_undo.emplace(entry.object);
+    if (entry.is_instance) instances.emplace(entry.object);
     if (entry.left) continue;
     ++count;
     bytes += entry.bytes;
@@ -215,13 +240,40 @@ Disposal::Aside Disposal::SetAside() {
   return instances;
 }
 
+std::set<InstanceId> Disposal::Kept() const {
+  std::set<InstanceId> instances;
+  for (const std::string& uuid : kept_.List()) instances.emplace(uuid);
+  return instances;
+}
+
 Result<void> Disposal::PutBack(const InstanceId& id) {
+  const std::lock_guard lock(moving_);
+  if (Exists(HomeOf(id))) return {};
+  if (Exists(kept_.PathOf(id.value))) return kept_.MoveOut(id.value, HomeOf(id));
   auto entries = lost_found_.List();
-  std::erase_if(entries, [&](const LostEntry& entry) { return entry.object != id.value; });
-  if (entries.empty() || Exists(storage_ / "instances" / id.value)) return {};
-  TRY(lost_found_.PutBack(entries.back()));
+  std::erase_if(entries, [&](const LostEntry& entry) {
+    return entry.object != id.value && !HadOwner(lost_found_.PathOf(entry), id);
+  });
+  if (entries.empty() && HasLaterDisks(id))
+    return Fail(Code::kNotReady, "the disks of instance {} are being set aside", id);
+  if (entries.empty()) return {};
+  TRY(lost_found_.MoveOut(entries.back(), HomeOf(id)));
   Announce(entries.back(), std::nullopt);
   return {};
+}
+
+bool Disposal::HasLaterDisks(const InstanceId& id) const {
+  // Disks move through these places in this order.
+  std::vector<fs::path> folders = ListFolder(storage_ / "instances");
+  const auto has_them = [&] {
+    return std::ranges::any_of(std::exchange(folders, {}),
+                               [&id](const fs::path& one) { return HadOwner(one, id); });
+  };
+  if (has_them()) return true;
+  for (const std::string& uuid : kept_.List()) folders.push_back(kept_.PathOf(uuid));
+  if (has_them()) return true;
+  for (const LostEntry& entry : lost_found_.List()) folders.push_back(lost_found_.PathOf(entry));
+  return has_them();
 }
 
 Result<bool> Disposal::PutBackBlobs() {
@@ -322,7 +374,7 @@ void Disposal::Announce(const LostEntry& entry, const std::optional<std::string>
 }
 
 Result<void> ReapUploads(const NodeId& self, store::UploadStore& uploads,
-                         images::UploadFiles& files) {
+                         images::UploadFiles& files, TrustedTime /*now*/) {
   auto idle = files.Idle();
   for (const Upload& upload : TRY(uploads.On(self))) {
     const auto file = idle.find(upload.uuid.value);

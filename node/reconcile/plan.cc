@@ -43,7 +43,7 @@ bool HoldsOldDisks(const Instance& successor, const Actual& actual) {
 /// Two guests must never run with the same addresses.
 bool MayBeBuilt(const Instance& instance, const Actual& actual) {
   if (!instance.waits_for_node.empty()) return false;
-  // An undo takes the disks from lost-found, where they are about to go.
+  // Kept disks are about to leave the folder of their instance.
   if (actual.Has(instance.disks_from)) return false;
   const InstanceId& old = instance.spec.replaces;
   return instance.spec.keeps_old_disks ? !actual.domains.contains(old) : !actual.Has(old);
@@ -74,22 +74,23 @@ void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Planne
   }
 }
 
-void PlanUndos(const Desired& desired, const Actual& actual, std::vector<PlannedAction>& actions) {
-  std::set<InstanceId> ended = actual.for_undo;
-  for (const Instance& instance : desired.instances) {
-    ended.erase(instance.uuid);
-    ended.erase(instance.disks_from);
-  }
-  for (const UndoOffer& undo : desired.undos) {
-    const bool has_disks =
-        actual.folders.contains(undo.instance) || actual.set_aside.contains(undo.instance);
-    if (has_disks && undo.until > desired.now) {
-      ended.erase(undo.instance);
+void PlanKeptDisks(const Desired& desired, const Actual& actual,
+                   std::vector<PlannedAction>& actions) {
+  std::set<InstanceId> to_review = actual.kept;
+  for (const auto& [id, until] : desired.kept) {
+    const bool has_files =
+        actual.kept.contains(id) || actual.folders.contains(id) || actual.set_aside.contains(id);
+    if (has_files && !(desired.now && desired.now->HasReached(until))) {
+      to_review.erase(id);
     } else {
-      ended.insert(undo.instance);
+      to_review.insert(id);
     }
   }
-  for (const InstanceId& id : ended) actions.emplace_back(EndUndo{id});
+  for (const Instance& instance : desired.instances) {
+    if (instance.was_built()) to_review.erase(instance.uuid);
+    if (IsUnderConstruction(instance.state)) to_review.erase(instance.disks_from);
+  }
+  for (const InstanceId& id : to_review) actions.emplace_back(ReviewKeptDisks{id});
 }
 
 /// For a built instance: its domain should exist, and its row should have the domain's state.
@@ -102,7 +103,43 @@ void PlanBuilt(const Instance& instance, const Desired& desired, const Actual& a
   } else if (const PowerAction action = NextPowerAction(instance, facts);
              action != PowerAction::kNone) {
     actions.emplace_back(PowerStep{instance.uuid, action});
+  } else if (actual.outdated_drives.contains(instance.uuid) && !desired.is_stale) {
+    actions.emplace_back(UpdateDriveKeys{instance.uuid});
   }
+}
+
+/// Returns the instances whose restart has a step for this node. Those have no other step
+/// meanwhile.
+std::set<InstanceId> DueRestarts(const Desired& desired) {
+  constexpr std::ptrdiff_t kMovesAtOnce = 2;
+  auto moves = std::ranges::count_if(desired.instances, [](const Instance& one) {
+    return one.awaits_restart() && one.restart->moves && !one.restart_is(RestartState::kWaiting);
+  });
+  std::set<InstanceId> due;
+  for (const Instance& instance : desired.instances) {
+    if (!instance.restart) continue;
+    bool is_due = instance.restart_is(RestartState::kStopping) ||
+                  instance.restart_is(RestartState::kReverting);
+    if (NeedsCopy(instance)) is_due = desired.as_of > instance.restart->deadline;
+    if (instance.restart_is(RestartState::kWaiting) &&
+        !std::ranges::contains(desired.snapshots, instance.uuid))
+      is_due = !instance.restart->moves || moves++ < kMovesAtOnce;
+    if (is_due) due.insert(instance.uuid);
+  }
+  return due;
+}
+
+void PlanArrivals(const Desired& desired, const Actual& actual,
+                  std::vector<PlannedAction>& actions) {
+  std::set<std::string> unwanted = actual.incoming;
+  for (const Instance& instance : desired.arrivals) {
+    const std::string move = IncomingMoveOf(instance, desired.self);
+    unwanted.erase(move);
+    if (NeedsCopy(instance))
+      actions.emplace_back(
+          ReceiveMove{instance.uuid, move, instance.restart_is(RestartState::kFinishing)});
+  }
+  for (const std::string& move : unwanted) actions.emplace_back(DropIncoming{move});
 }
 
 /// Stale rows are only used to start guests again whose disks are here.
@@ -125,9 +162,11 @@ std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual) {
       actions.emplace_back(FetchImage{image.url});
     }
   }
+  const std::set<InstanceId> restarts = DueRestarts(desired);
   for (const Instance& instance : desired.instances) {
     if (instance.was_built() && instance.state != InstanceState::kDeleteWait &&
-        !actual.folders.contains(instance.uuid) && actual.set_aside.contains(instance.uuid)) {
+        !actual.folders.contains(instance.uuid) &&
+        (actual.kept.contains(instance.uuid) || actual.set_aside.contains(instance.uuid))) {
       actions.emplace_back(PutBackDisks{instance.uuid});
       continue;
     }
@@ -140,7 +179,13 @@ std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual) {
           actions.emplace_back(BuildInstance{instance.uuid});
         }
         break;
-      case InstanceState::kCreated: PlanBuilt(instance, desired, actual, actions); break;
+      case InstanceState::kCreated:
+        if (restarts.contains(instance.uuid)) {
+          actions.emplace_back(AdvanceRestart{instance.uuid});
+        } else {
+          PlanBuilt(instance, desired, actual, actions);
+        }
+        break;
       case InstanceState::kDeleteWait:
         if (!IsDraining(instance, desired))
           actions.emplace_back(RemoveInstance{instance.uuid, /*has_row=*/true});
@@ -158,8 +203,21 @@ std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual) {
     actions.emplace_back(TakeSnapshots{id, running});
   }
   PlanStrays(desired, actual, actions);
-  PlanUndos(desired, actual, actions);
+  PlanKeptDisks(desired, actual, actions);
+  PlanArrivals(desired, actual, actions);
   return actions;
+}
+
+bool NeedsCopy(const Instance& instance) {
+  return instance.restart_is(RestartState::kCopying) ||
+         instance.restart_is(RestartState::kFinishing);
+}
+
+std::string IncomingMoveOf(const Instance& instance, const NodeId& node) {
+  const std::optional<Restart>& restart = instance.restart;
+  const bool arrives = restart && restart->moves && restart->node == node &&
+                       restart->state <= RestartState::kStarting;
+  return arrives ? restart->id : "";
 }
 
 bool IsWaiting(const Desired& desired, const Actual& actual) {

@@ -9,6 +9,7 @@
 
 #include "node/base/id.h"
 #include "node/model/instance.h"
+#include "node/model/trusted_time.h"
 #include "node/reconcile/instances/power_plan.h"
 
 namespace sf::reconcile {
@@ -25,17 +26,18 @@ struct NeededImage {
 struct Desired {
   std::vector<Instance> instances;  ///< placed here and not deleted, by creation
   std::vector<NeededImage> images;
-  std::set<InstanceId> snapshots = {};  ///< instances whose disks to copy
+  std::vector<InstanceId> snapshots = {};  ///< instances whose disks to copy, in this order
   /// The instances, on any node, that replace another one and have not started yet.
   std::vector<Instance> successors = {};
   NodeId self = {};
-  /// Instances on any node are offered these predecessors, whose disks this node should have.
-  std::vector<UndoOffer> undos = {};
-  double now = 0;    ///< by the database's clock; 0 while nothing may expire
-  double as_of = 0;  ///< when the rows were read, by the same clock
+  std::map<InstanceId, double> kept = {};  ///< the disks to keep, each with its deadline
+  std::optional<TrustedTime> now = {};     ///< It is unset while nothing may expire.
+  double as_of = 0;                        ///< when the rows were read, by the database's clock
   /// The instances that have something on this host, although their rows name another node.
   std::set<InstanceId> placed_elsewhere = {};
   bool is_stale = false;  ///< The rows are from the cache, because the database is unavailable.
+  /// The instances, on any node, whose files a move is bringing here.
+  std::vector<Instance> arrivals = {};
 };
 
 /// The present state of this host, read from libvirt and the disk in the present pass.
@@ -43,11 +45,13 @@ struct Actual {
   std::map<InstanceId, ActualDomain> domains;
   std::set<InstanceId> folders;
   std::set<InstanceId> set_aside;      ///< instances with disks in lost-found
-  std::set<InstanceId> for_undo;       ///< those of them that are there only for an undo
+  std::set<InstanceId> kept;           ///< instances whose disks are in the directory for kept ones
   std::set<std::string> images;        ///< URLs with a cached image that was recent enough `at`
   double at = 0;                       ///< when the pass began
   std::vector<std::string> cached;     ///< BlobShelf::Names(), for others to know; not for Plan()
   std::set<InstanceId> verified = {};  ///< restores whose files were found good
+  std::set<InstanceId> outdated_drives = {};  ///< see DriveKeys::Outdated()
+  std::set<std::string> incoming = {};        ///< the moves that have a folder here
 
   bool Has(const InstanceId& id) const { return domains.contains(id) || folders.contains(id); }
 };
@@ -76,6 +80,11 @@ struct PlugInterfaces {
   InstanceId id;
   auto operator<=>(const PlugInterfaces&) const = default;
 };
+/// Takes removed SSH keys off the config drive of a built instance.
+struct UpdateDriveKeys {
+  InstanceId id;
+  auto operator<=>(const UpdateDriveKeys&) const = default;
+};
 /// `has_row`: the row is in delete-wait, and becomes deleted at the end. Without a row, the disks
 /// are set aside.
 struct RemoveInstance {
@@ -98,16 +107,16 @@ struct TakeBackInstance {
   auto operator<=>(const TakeBackInstance&) const = default;
 };
 
-/// The row of a built instance has returned, and its disks are in lost-found.
+/// The row of a built instance has returned, and its disks are kept or in lost-found.
 struct PutBackDisks {
   InstanceId id;
   auto operator<=>(const PutBackDisks&) const = default;
 };
 
-/// The undo that would bring back this instance has expired, or lacks its offer or its disks.
-struct EndUndo {
+/// The kept disks of this instance have expired, or lack their row or their files.
+struct ReviewKeptDisks {
   InstanceId id;
-  auto operator<=>(const EndUndo&) const = default;
+  auto operator<=>(const ReviewKeptDisks&) const = default;
 };
 
 /// Copies disks of the instance. `running`: whether its domain runs.
@@ -117,15 +126,42 @@ struct TakeSnapshots {
   auto operator<=>(const TakeSnapshots&) const = default;
 };
 
-using PlannedAction = std::variant<FetchImage, VerifyRestore, BuildInstance, PowerStep,
-                                   PlugInterfaces, RemoveInstance, RetireInstance, TakeBackInstance,
-                                   PutBackDisks, EndUndo, TakeSnapshots>;
+/// Takes the next step of the restart of an instance on this node.
+struct AdvanceRestart {
+  InstanceId id;
+  auto operator<=>(const AdvanceRestart&) const = default;
+};
+
+/// Copies the disks of an instance that moves here, or with `is_off` their last changes.
+struct ReceiveMove {
+  InstanceId id;
+  std::string move;
+  bool is_off = false;
+  auto operator<=>(const ReceiveMove&) const = default;
+};
+
+/// Removes the files of a move that was abandoned.
+struct DropIncoming {
+  std::string move;
+  auto operator<=>(const DropIncoming&) const = default;
+};
+
+using PlannedAction =
+    std::variant<FetchImage, VerifyRestore, BuildInstance, PowerStep, PlugInterfaces,
+                 UpdateDriveKeys, RemoveInstance, RetireInstance, TakeBackInstance, PutBackDisks,
+                 ReviewKeptDisks, TakeSnapshots, AdvanceRestart, ReceiveMove, DropIncoming>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.
 ///
 /// Both arguments must be complete: a row that could not be read would look like a deleted one.
 std::vector<PlannedAction> Plan(const Desired& desired, const Actual& actual);
+
+/// Whether the new node of a move has the next step.
+bool NeedsCopy(const Instance& instance);
+
+/// Returns the move for which `instance` needs incoming files on `node`, or an empty text.
+std::string IncomingMoveOf(const Instance& instance, const NodeId& node);
 
 /// Whether an action waits for something that sends no hint: a step of another node, or a time.
 bool IsWaiting(const Desired& desired, const Actual& actual);

@@ -2,6 +2,7 @@
 #include "node/reconcile/reconciler.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <system_error>
 #include <utility>
@@ -17,6 +18,7 @@ namespace sf::reconcile {
 namespace {
 
 constexpr int kPeriodTicks = 10;
+constexpr std::string_view kReceiveMove = "receive_move";
 
 template <class... Bodies>
 struct Overloaded : Bodies... {
@@ -93,17 +95,22 @@ Reconciler::Reconciler(Options options)
       cache_(options.cache),
       builder_(options.builder),
       power_(options.power),
+      restart_keeper_(options.restarts),
+      moves_(options.moves),
       disposal_(options.disposal),
       fetcher_(options.fetcher),
       snapshot_taker_(options.snapshot_taker),
       build_check_(options.build_check),
       settings_(std::move(options.settings)),
       report_(std::move(options.report)),
+      on_snapshot_(std::move(options.on_snapshot)),
       gathering_(options.loop, options.workers, "reconcile", kPeriodTicks,
                  [this] { return [this, found = Gather()] { OnGathered(found); }; }),
       builds_(options.limits.builds),
       fetches_(options.limits.fetches),
       snapshots_(options.limits.snapshots),
+      restarts_(options.limits.restarts),
+      arrivals_(options.limits.arrivals),
       short_jobs_(options.limits.removals) {
   options.metrics.Counter(
       "shakenfist_reconcile_passes_total",
@@ -132,10 +139,10 @@ Result<Actual> Reconciler::Look() const {
   for (const auto& [id, state] : TRY(hypervisor_.List()))
     actual.domains[id] = ToActualDomain(state);
   actual.folders = TRY(ReadFolders(settings_.instances_folder));
-  Disposal::Aside aside = disposal_.SetAside();
-  actual.set_aside = std::move(aside.all);
-  actual.for_undo = std::move(aside.for_undo);
+  actual.kept = disposal_.Kept();
+  actual.set_aside = disposal_.SetAside();
   actual.cached = fetcher_.Names();
+  actual.incoming = moves_.Incoming();
   const std::lock_guard lock(verified_mutex_);
   actual.verified = verified_;
   return actual;
@@ -146,22 +153,31 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   Comparison found{.desired = {}, .actual = actual, .actions = {}};
   Desired& desired = found.desired;
   desired.instances = store::Records(rows.List({.node = settings_.self}));
-  desired.snapshots = rows.tasks.snapshots;
+  desired.snapshots = rows.tasks.snapshots | std::views::keys | std::ranges::to<std::vector>();
+  std::ranges::sort(desired.snapshots, {}, [&rows](const InstanceId& id) {
+    return rows.tasks.snapshots.at(id).requested_at;
+  });
+  desired.kept = rows.tasks.kept_disks;
   desired.self = settings_.self;
-  desired.now = expiry_.Allows(rows) ? rows.as_of : 0;
+  desired.now = expiry_.TimeOf(rows);
   desired.as_of = rows.as_of;
   desired.is_stale = is_stale;
   for (const auto& [id, instance] : rows.instances) {
     if (instance->node != settings_.self && actual.Has(id)) desired.placed_elsewhere.insert(id);
     if (!instance->spec.replaces.empty() && !instance->was_built())
       desired.successors.push_back(*instance);
-    if (instance->undo.node == settings_.self && !IsEnding(instance->state))
-      desired.undos.push_back(instance->undo);
+    if (!IncomingMoveOf(*instance, settings_.self).empty()) desired.arrivals.push_back(*instance);
+  }
+  for (const Instance& instance : desired.instances) {
+    if (instance.state == InstanceState::kCreated && !actual.folders.contains(instance.uuid) &&
+        disposal_.HasLaterDisks(instance.uuid))
+      found.actual.set_aside.insert(instance.uuid);
   }
   desired.images = NeededImages(rows, desired.instances);
   for (const NeededImage& image : desired.images) {
     if (IsUsable(cache_, image.url, actual.at)) found.actual.images.insert(image.url);
   }
+  found.actual.outdated_drives = builder_.drive_keys().Outdated(desired.instances);
   found.actions = Plan(desired, found.actual);
   found.waits = IsWaiting(desired, actual);
   return found;
@@ -222,7 +238,8 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   std::set<std::string> keys;
   for (const PlannedAction& action : found->actions)
     keys.insert(jobs.emplace_back(JobFor(action)).key);
-  for (JobPlaces* const kind : {&builds_, &short_jobs_, &fetches_, &snapshots_})
+  for (JobPlaces* const kind :
+       {&builds_, &short_jobs_, &fetches_, &snapshots_, &restarts_, &arrivals_})
     kind->KeepOnly(keys);
   steps_.KeepOnly(keys);
   std::ranges::stable_sort(jobs, {}, [](const Job& job) { return job.kind->Rank(job.key); });
@@ -255,7 +272,7 @@ void Reconciler::StopOverdueSnapshots(const Desired& desired) {
   std::erase_if(snapshot_stops_, [&desired](const auto& entry) {
     const auto row = std::ranges::find(desired.instances, entry.first, &Instance::uuid);
     const bool has_ended = row == desired.instances.end() || IsEnding(row->state);
-    if (!has_ended || desired.snapshots.contains(entry.first)) return false;
+    if (!has_ended || std::ranges::contains(desired.snapshots, entry.first)) return false;
     std::stop_source(entry.second).request_stop();
     return true;
   });
@@ -278,6 +295,23 @@ Reconciler::Job Reconciler::PowerJob(const PowerStep& step) {
     case PowerAction::kResume: return Job{"resume", &short_jobs_, step.id.value, work};
     default: return Job{"record_power", &short_jobs_, step.id.value, work};
   }
+}
+
+Reconciler::Job Reconciler::RestartJob(const AdvanceRestart& advance) {
+  return Job{"restart", &restarts_, advance.id.value,
+             [this, advance] { return restart_keeper_.Step(advance.id, stop_.get_token()); }};
+}
+
+// A guest that is off must not wait for the long copies of others.
+Reconciler::Job Reconciler::RestartJob(const ReceiveMove& receive) {
+  return Job{
+      "receive_move", receive.is_off ? &short_jobs_ : &arrivals_, "move " + receive.move,
+      [this, receive] { return moves_.Receive(receive.id, receive.move, stop_.get_token()); }};
+}
+
+Reconciler::Job Reconciler::RestartJob(const DropIncoming& drop) {
+  return Job{"drop_incoming", &short_jobs_, "move " + drop.move,
+             [this, drop] { return moves_.Drop(drop.move); }};
 }
 
 Reconciler::Job Reconciler::VerificationJob(const InstanceId& id) {
@@ -313,6 +347,13 @@ Reconciler::Job Reconciler::JobFor(const PlannedAction& action) {
         return Job{"plug", &builds_, plug.id.value,
                    [this, id = plug.id] { return builder_.Plug(id); }};
       },
+      [this](const UpdateDriveKeys& update) {
+        return Job{"drive_keys", &short_jobs_, update.id.value, [this, id = update.id] {
+                     const auto rows = rows_.Last();
+                     if (!rows->instances.contains(id)) return Result<void>();
+                     return builder_.drive_keys().Update(*rows->instances.at(id));
+                   }};
+      },
       [this](const RemoveInstance& remove) {
         return Job{"remove", &short_jobs_, remove.id.value,
                    [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); }};
@@ -322,13 +363,16 @@ Reconciler::Job Reconciler::JobFor(const PlannedAction& action) {
                    [this, retire] { return builder_.Retire(retire.id, retire.successor); }};
       },
       [this](const TakeSnapshots& take) { return SnapshotJob(take); },
+      [this](const AdvanceRestart& advance) { return RestartJob(advance); },
+      [this](const ReceiveMove& receive) { return RestartJob(receive); },
+      [this](const DropIncoming& drop) { return RestartJob(drop); },
       [this](const PutBackDisks& back) {
         return Job{"put_back", &short_jobs_, back.id.value,
                    [this, id = back.id] { return disposal_.PutBack(id); }};
       },
-      [this](const EndUndo& end) {
-        return Job{"end_undo", &short_jobs_, end.id.value,
-                   [this, id = end.id] { return disposal_.EndUndo(id); }};
+      [this](const ReviewKeptDisks& review) {
+        return Job{"review_kept", &short_jobs_, review.id.value,
+                   [this, id = review.id] { return disposal_.ReviewKept(id); }};
       },
       [this](const TakeBackInstance& back) {
         return Job{"take_back", &short_jobs_, back.id.value,
@@ -352,7 +396,8 @@ Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
 }
 
 bool Reconciler::InFlight(const std::string& key) const {
-  return builds_.Runs(key) || short_jobs_.Runs(key) || fetches_.Runs(key) || snapshots_.Runs(key);
+  return builds_.Runs(key) || short_jobs_.Runs(key) || fetches_.Runs(key) || snapshots_.Runs(key) ||
+         restarts_.Runs(key) || arrivals_.Runs(key);
 }
 
 // If too many jobs run, the action is planned again when one of them ends, because that begins a
@@ -376,7 +421,7 @@ void Reconciler::Submit(const Job& job) {
 Result<void> Reconciler::Do(const Job& job) {
   const Stopwatch watch(actions_took_[{{"action", job.name}}]);
   const ActorScope acting({"reconciler"});
-  const bool is_copy = job.kind == &fetches_ || job.kind == &snapshots_;
+  const bool is_copy = job.kind == &fetches_ || job.kind == &snapshots_ || job.name == kReceiveMove;
   steps_.Begin(job.key, is_copy, std::chrono::steady_clock::now());
   Result<void> done = job.work();
   steps_.End(job.key, done, std::chrono::steady_clock::now());
@@ -387,6 +432,7 @@ Result<void> Reconciler::Do(const Job& job) {
 
 void Reconciler::OnFinished(const Job& job, const Result<void>& result) {
   job.kind->End(job.key, result.has_value());
+  if (job.kind == &snapshots_) on_snapshot_();
   rows_.Invalidate();  // The job may have found that another node has changed its row.
   if (result) {
     gathering_.Begin();

@@ -20,6 +20,7 @@
 #include "node/reconcile/images/image_fetcher.h"
 #include "node/reconcile/images/snapshot_taker.h"
 #include "node/reconcile/instances/instance_builder.h"
+#include "node/reconcile/instances/move_files.h"
 #include "node/reconcile/instances/power_keeper.h"
 #include "node/reconcile/job_places.h"
 #include "node/reconcile/plan.h"
@@ -37,13 +38,16 @@ struct JobLimits {
   std::size_t removals = 8;
   std::size_t fetches = 4;
   std::size_t snapshots = 2;
-  std::size_t copies = 2;  ///< of stored blobs
+  std::size_t copies = 2;    ///< of stored blobs
+  std::size_t restarts = 4;  ///< that wait for their guests
+  std::size_t arrivals = 4;  ///< the first copies of moves
   std::size_t agents = 5;
-  std::size_t file_checks = 3;  ///< the scrub, a verification and a repair
+  std::size_t file_checks = 4;  ///< two scrubs, a verification and a repair
 
   /// Enough threads for all of them, and for calls of the API.
   std::size_t threads() const {
-    return builds + removals + fetches + snapshots + copies + agents + file_checks + 4;
+    return builds + removals + fetches + snapshots + copies + restarts + arrivals + agents +
+           file_checks + 4;
   }
 };
 
@@ -67,6 +71,8 @@ class Reconciler {
     images::ImageCache& cache;
     InstanceBuilder& builder;
     PowerKeeper& power;
+    RestartKeeper& restarts;
+    MoveReceiver& moves;
     Disposal& disposal;
     ImageFetcher& fetcher;
     SnapshotTaker& snapshot_taker;
@@ -75,6 +81,7 @@ class Reconciler {
     JobLimits limits;
     Metrics& metrics;
     Report report;
+    std::function<void()> on_snapshot;  ///< It follows each job for snapshots. Thread: loop.
   };
 
   explicit Reconciler(Options options);
@@ -136,6 +143,9 @@ class Reconciler {
   Job PowerJob(const PowerStep& step);
   Job VerificationJob(const InstanceId& id);
   Job SnapshotJob(const TakeSnapshots& take);
+  Job RestartJob(const AdvanceRestart& advance);
+  Job RestartJob(const ReceiveMove& receive);
+  Job RestartJob(const DropIncoming& drop);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
   void Submit(const Job& job);
   /// Does the job, and counts it.
@@ -152,15 +162,18 @@ class Reconciler {
   images::ImageCache& cache_;
   InstanceBuilder& builder_;
   PowerKeeper& power_;
+  RestartKeeper& restart_keeper_;
+  MoveReceiver& moves_;
   Disposal& disposal_;
   ImageFetcher& fetcher_;
   SnapshotTaker& snapshot_taker_;
   BuildCheck& build_check_;
   const HostSettings settings_;
   const Report report_;
+  const std::function<void()> on_snapshot_;
 
   PeriodicJob gathering_;
-  JobPlaces builds_, fetches_, snapshots_;
+  JobPlaces builds_, fetches_, snapshots_, restarts_, arrivals_;
   JobPlaces short_jobs_;  ///< removals, and others that mostly wait for libvirt or the database
   /// These jobs, by name and key, wait for the next tick. Otherwise, one that changes its row
   /// before

@@ -7,6 +7,7 @@ sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/generated ${schema_sql})
 sf_library(sf_store
   access/apply_lock_store.cc
   access/budgets.cc
+  access/disk_quota.cc
   access/grant_store.cc
   access/lab_deadline_store.cc
   access/leftovers.cc
@@ -34,10 +35,12 @@ sf_library(sf_store
   images/artifact_store.cc
   images/blob_copy_store.cc
   images/blob_store.cc
+  images/deleted_blobs.cc
   images/image_source_store.cc
   images/named_snapshot_store.cc
   images/snapshot_series.cc
   images/snapshot_store.cc
+  images/uncleaned_disks.cc
   images/upload_store.cc
   instances/agent_operation_store.cc
   instances/device_claims.cc
@@ -45,10 +48,14 @@ sf_library(sf_store
   instances/instance_names.cc
   instances/instance_states.cc
   instances/instance_store.cc
+  instances/kept_disks_store.cc
+  instances/lab_deadlines.cc
+  instances/lineage_copies.cc
+  instances/lineage_store.cc
   instances/snapshot_schedules.cc
   instances/ssh_keys.cc
   instances/stop_times.cc
-  instances/undo_store.cc
+  instances/undo_offers.cc
   instances/wanted_power.cc
   metadata.cc
   networks/address_pool.cc
@@ -57,6 +64,7 @@ sf_library(sf_store
   networks/network_store.cc
   nodes/cluster_store.cc
   nodes/node_store.cc
+  nodes/node_subnets.cc
   nodes/role_store.cc
   nodes/upgrade.cc
   nodes/work_store.cc
@@ -74,7 +82,8 @@ sf_library(sf_store
   nodes/shared_secrets.cc
   access/machine_keys.cc
   backup_schedule.cc
-  networks/lan_rules.cc)
+  networks/lan_rules.cc
+  instances/restart_store.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)
 

@@ -14,7 +14,9 @@ std::string EncodeBackupSchedule(const BackupSchedule& schedule) {
                    {"enabled_at", schedule.enabled_at},
                    {"saved_at", schedule.saved_at},
                    {"has_damage", schedule.has_damage},
-                   {"is_nearly_full", schedule.is_nearly_full}});
+                   {"is_nearly_full", schedule.is_nearly_full},
+                   {"offsite_at", schedule.offsite_at},
+                   {"offsite_failed", schedule.offsite_failed}});
 }
 
 std::optional<BackupSchedule> DecodeBackupSchedule(const std::string& setting) {
@@ -27,20 +29,12 @@ std::optional<BackupSchedule> DecodeBackupSchedule(const std::string& setting) {
                           .enabled_at = fields.at("enabled_at"),
                           .saved_at = fields.at("saved_at"),
                           .has_damage = fields.value("has_damage", false),
-                          .is_nearly_full = fields.value("is_nearly_full", false)};
+                          .is_nearly_full = fields.value("is_nearly_full", false),
+                          .offsite_at = fields.value("offsite_at", std::int64_t{0}),
+                          .offsite_failed = fields.value("offsite_failed", false)};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
-}
-
-// The floating network, which has the number 0, is as old as the cluster.
-Result<bool> DeservesBackup(Database& database) {
-  const auto rows = TRY(database.Query(
-      "SELECT 1 FROM networks WHERE vni = 0 AND created_at < UNIX_TIMESTAMP() - 7 * 86400"
-      " AND EXISTS (SELECT 1 FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
-      " JOIN blobs b ON b.uuid = v.blob_uuid WHERE a.live = 1 AND a.type <> 'other' AND "
-      "b.stored)"));
-  return !rows.empty();
 }
 
 }  // namespace sf::store

@@ -105,6 +105,20 @@ Result<bool> LimitIds(Database& database, const EventFilter& filter, Where& wher
       filter.until, "id <= ?");
 }
 
+void LimitActors(const std::vector<ActorFilter>& actors, Where& where) {
+  std::string any = "FALSE";
+  for (const ActorFilter& actor : actors) {
+    Where one;
+    one.AndIn("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.namespace'))", actor.name_spaces);
+    one.And("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.key')) = ?", actor.key);
+    one.And("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.address')) = ?", actor.address);
+    one.And("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.part')) = ?", actor.part);
+    any += " OR " + one.sql;
+    where.values.append_range(one.values);
+  }
+  where.And("(" + any + ")");
+}
+
 }  // namespace
 
 Result<void> EventStore::Add(const NewEvent& event) {
@@ -190,8 +204,7 @@ Result<std::vector<Event>> EventStore::List(const EventFilter& filter) const {
   where.And("timestamp >= ?", filter.since);
   where.And("timestamp < ?", filter.until);
   where.And("id < ?", filter.before);
-  where.AndIn("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.namespace'))", filter.by);
-  where.And("JSON_UNQUOTE(JSON_EXTRACT(actor, '$.key')) = ?", filter.by_key);
+  if (!filter.by.empty()) LimitActors(filter.by, where);
   where.values.emplace_back(filter.limit);
   return SelectRecords<Event>(database_, "e",
                               fmt::format("events e FORCE INDEX ({}) WHERE {} ORDER BY {} LIMIT ?",

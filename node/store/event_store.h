@@ -18,6 +18,12 @@ struct EventWindow {
   bool has_more = false;  ///< There are events above `last`.
 };
 
+/// Selects actors. Unset fields match all.
+struct ActorFilter {
+  NamespaceScope name_spaces = NamespaceScope::All();
+  std::optional<std::string> key = {}, address = {}, part = {};
+};
+
 /// Selects events. Unset fields match all.
 struct EventFilter {
   std::optional<std::string> object_type = {}, object = {}, type = {};
@@ -27,8 +33,7 @@ struct EventFilter {
       false;  ///< the namespace may have been deleted; of several, the last one counts
   std::optional<std::int64_t> since = {}, until = {};  ///< seconds since the epoch
   std::optional<std::int64_t> before = {};             ///< the id of an event
-  NamespaceScope by = NamespaceScope::All();           ///< the namespaces of the actors
-  std::optional<std::string> by_key = {};
+  std::vector<ActorFilter> by = {};                    ///< any of these, unless it is empty
   std::optional<EventWindow> window = {};
   std::int64_t limit = 100;
 };

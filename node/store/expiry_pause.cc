@@ -12,6 +12,13 @@ Result<void> PauseExpiry(Database& database, std::chrono::seconds time) {
   return {};
 }
 
+Result<void> LimitExpiryPause(Database& database, std::chrono::seconds time) {
+  TRY(database.Execute(
+      "UPDATE cluster SET value = ? WHERE name = 'expiry_pause' AND CAST(value AS SIGNED) > ?",
+      time.count(), time.count()));
+  return {};
+}
+
 Result<void> ShortenExpiryPause(Database& database, std::chrono::seconds elapsed) {
   TRY(
       database.Execute("UPDATE cluster SET value = CAST(value AS SIGNED) - CAST(? AS SIGNED) WHERE "
@@ -20,6 +27,27 @@ Result<void> ShortenExpiryPause(Database& database, std::chrono::seconds elapsed
   TRY(database.Execute(
       "DELETE FROM cluster WHERE name = 'expiry_pause' AND CAST(value AS SIGNED) <= 0"));
   return {};
+}
+
+Result<std::chrono::seconds> ReadExpiryPause(Database& database) {
+  const auto rows =
+      TRY(database.Query("SELECT CAST(value AS SIGNED) FROM cluster WHERE name = 'expiry_pause'"));
+  return std::chrono::seconds(rows.empty() ? 0 : rows[0].Integer(0));
+}
+
+Result<void> NoteClockConfirmed(Database& database) {
+  TRY(database.Execute(
+      "INSERT INTO cluster (name, value) VALUES ('clock_confirmed_at', UNIX_TIMESTAMP())"
+      " ON DUPLICATE KEY UPDATE value = VALUES(value)"));
+  return {};
+}
+
+Result<bool> WasClockConfirmed(Database& database, std::chrono::seconds age) {
+  const auto rows = TRY(database.Query(
+      "SELECT 1 FROM cluster WHERE name = 'clock_confirmed_at' AND ABS(CAST(value AS SIGNED)"
+      " - (SELECT MAX(heartbeat) FROM nodes WHERE state <> 'deleted')) < ?",
+      age.count()));
+  return !rows.empty();
 }
 
 Result<Silence> ReadSilence(Database& database, const NodeId& node) {
@@ -32,13 +60,6 @@ Result<Silence> ReadSilence(Database& database, const NodeId& node) {
     return std::chrono::seconds(rows.at(0).Integer(column));
   };
   return Silence{seconds(0), seconds(1), seconds(2)};
-}
-
-Result<bool> MayExpire(Database& database) {
-  const Silence silence = TRY(ReadSilence(database, NodeId()));
-  const auto error = silence.until - std::chrono::system_clock::now().time_since_epoch();
-  if (silence.of_cluster > kFarClockError || std::chrono::abs(error) > kMaxClockError) return false;
-  return TRY(database.Query("SELECT 1 FROM cluster WHERE name = 'expiry_pause'")).empty();
 }
 
 }  // namespace sf::store

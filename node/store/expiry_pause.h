@@ -19,7 +19,16 @@ inline constexpr std::chrono::hours kFarClockError{1};
 
 /// Makes the pause last for at least this long.
 Result<void> PauseExpiry(Database& database, std::chrono::seconds time);
+/// Makes the pause last for at most this long.
+Result<void> LimitExpiryPause(Database& database, std::chrono::seconds time);
 Result<void> ShortenExpiryPause(Database& database, std::chrono::seconds elapsed);
+/// Returns 0 if there is no pause.
+Result<std::chrono::seconds> ReadExpiryPause(Database& database);
+
+/// Records that the database's clock agrees with a time server now.
+Result<void> NoteClockConfirmed(Database& database);
+/// Returns whether that was recorded within `age` of the last heartbeat of any node.
+Result<bool> WasClockConfirmed(Database& database, std::chrono::seconds age);
 
 /// The times since the last heartbeat, by the database's clock. They are 0 if there was none.
 struct Silence {
@@ -28,8 +37,5 @@ struct Silence {
   std::chrono::seconds until;  ///< the time of that clock, since 1970
 };
 Result<Silence> ReadSilence(Database& database, const NodeId& node);
-
-/// For a command, which may run before any daemon has noticed a wrong clock.
-Result<bool> MayExpire(Database& database);
 
 }  // namespace sf::store

@@ -33,6 +33,7 @@ Result<void> ExpireLabFile(Store& store, const LabFile& file) {
     if (Owns(file, instance.metadata) && instance.member.group.empty())
       TRY(store.instances.Expire(instance.uuid));
   }
+  TRY(store.kept_disks.RecordLabDeletion(file.owner, file.name));
   for (const Network& network : TRY(store.networks.List({.name_space = file.owner}))) {
     if (Owns(file, network.metadata) && network.uuid != kFloatingNetwork)
       TRY(DeleteNetworkOfFile(store, file, network));
@@ -42,7 +43,7 @@ Result<void> ExpireLabFile(Store& store, const LabFile& file) {
 
 }  // namespace
 
-Result<void> ExpireLabFiles(Store& store) {
+Result<void> ExpireLabFiles(Store& store, TrustedTime /*now*/) {
   const ActorScope acting({"timer"});
   Result<void> all;
   for (const LabFile& file : TRY(store.lab_deadlines.Due())) {

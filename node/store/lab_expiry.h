@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "node/model/trusted_time.h"
 #include "node/store/store.h"
 
 namespace sf::store {
@@ -9,6 +10,6 @@ namespace sf::store {
 /// own, so their disks stay for a day. A network stays if an instance outside the file uses it.
 ///
 /// Thread: worker (blocks).
-Result<void> ExpireLabFiles(Store& store);
+Result<void> ExpireLabFiles(Store& store, TrustedTime now);
 
 }  // namespace sf::store

@@ -90,13 +90,6 @@ Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std:
   });
 }
 
-Result<void> LockObject(Store& store, const MetadataTable& where, const std::string& object) {
-  TRY(store.database.Query(
-      fmt::format("SELECT 1 FROM {} WHERE {} = ? FOR UPDATE", where.table, where.key_column),
-      object));
-  return {};
-}
-
 Result<bool> EditMetadata(Store& store, const MetadataTable& where, const std::string& object,
                           const std::string& key, const std::function<json(const json&)>& edit) {
   const std::string select = LockingSelect(where);

@@ -31,9 +31,6 @@ inline constexpr MetadataTable kNamespaceMetadata{"namespaces", "name", "namespa
 inline constexpr MetadataTable kNetworkMetadata{"networks", "uuid", "network", true};
 inline constexpr MetadataTable kNodeMetadata{"nodes", "name", "node"};
 
-/// Locks the row of `object` until the transaction of `store` ends.
-Result<void> LockObject(Store& store, const MetadataTable& where, const std::string& object);
-
 /// Sets `key` in the metadata of the object whose key column is `object`, or removes it if `value`
 /// is unset. Locks the row, so that concurrent writers of different keys all succeed.
 Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std::string& object,

@@ -7,11 +7,13 @@
 #include "node/model/event.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
+#include "node/model/kept_disks.h"
 #include "node/model/namespace.h"
 #include "node/model/network.h"
 #include "node/model/node_record.h"
 #include "node/model/snapshot.h"
 #include "node/model/upload.h"
+#include "node/store/instances/lineage_copies.h"
 
 namespace sf {
 
@@ -37,6 +39,10 @@ inline Result<void> FromText(std::string_view text, PowerState& state) {
   state = FromName<PowerState>(text).value_or(PowerState::kUnknown);
   return {};
 }
+inline Result<void> FromText(std::string_view text, RestartState& state) {
+  return ReadState(text, state);
+}
+
 inline Result<void> FromText(std::string_view text, NetworkState& state) {
   return ReadState(text, state);
 }
@@ -72,6 +78,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("public", port.is_public);
   field("from", port.from.encoded());
   field("protocol", port.protocol);
+  field("last_port", port.last_port);
 }
 
 void ListFields(Interface& nic, auto field) {
@@ -80,6 +87,8 @@ void ListFields(Interface& nic, auto field) {
   field("instance", nic.instance, "instance_uuid");
   field("order", nic.order, "position");
   field("mac", nic.mac);
+  // Releases up to 0.7.0 did not record it, but each random address has this prefix.
+  field("mac_chosen", nic.is_mac_chosen, "(f.mac_chosen OR f.mac NOT LIKE '02:00:00:%')");
   field("ipv4", nic.ipv4);
   field("floating", nic.floating);
   field("model", nic.model);
@@ -124,10 +133,21 @@ void ListFields(Membership& member, auto field) {
   field("needs_agent", member.needs_agent, "member_needs_agent");
 }
 
-void ListFields(UndoOffer& undo, auto field) {
-  field("instance", undo.instance, "undo_uuid");
-  field("node", undo.node, "undo_node");
-  field("until", undo.until, "undo_until");
+void ListFields(KeptDisks& kept, auto field) {
+  field("uuid", kept.uuid);
+  field("namespace", kept.name_space);
+  field("node", kept.node);
+  field("lineage", kept.lineage);
+  field("name", kept.name);
+  field("lived", kept.lived_s);
+  field("kept_at", kept.kept_at);
+  field("kept_until", kept.kept_until);
+  field("lab_deleted", kept.is_lab_deleted);
+  field("seconds_left", kept.seconds_left,
+        "CAST(GREATEST(0, k.kept_until - UNIX_TIMESTAMP(NOW(6))) AS SIGNED)");
+  field("instance_name", kept.instance_name, "(i.name)");
+  field("disk_gb", kept.disk_gb, "(i.disk_gb)");
+  field("lab_file", kept.lab_file, R"(JSON_UNQUOTE(JSON_EXTRACT(i.metadata, '$."sf-apply"')))");
 }
 
 void ListFields(Creation& creation, auto field) {
@@ -139,12 +159,61 @@ void ListFields(SnapshotSchedule& schedule, auto field) {
   field("name", schedule.name);
   field("every", schedule.every_s);
   field("keep", schedule.keep);
+  field("at", schedule.at);
   field("is_requested", schedule.is_requested);
   field("due_at", schedule.due_at);
   field("last_at", schedule.last_at);
   field("retry_at", schedule.retry_at);
   field("failures", schedule.failures);
   field("error", schedule.error);
+  field("has_no_snapshot", schedule.has_no_snapshot);
+  field("trims_to", schedule.trims_to);
+}
+
+void ListFields(LabDeadline& deadline, auto field) {
+  field("file", deadline.file);
+  field("at", deadline.at);
+}
+
+void ListFields(DiskSpec& disk, auto field) {
+  field("base", disk.base);
+  field("bus", disk.bus);
+  field("size", disk.size_gb);
+  field("type", disk.type);
+}
+
+void ListFields(RestartWish& wish, auto field) {
+  field("name", wish.name);
+  field("cpus", wish.cpus);
+  field("memory_mb", wish.memory_mb);
+  field("devices", wish.devices);
+  field("placed_on", wish.placed_on);
+  field("spare_disk_gb", wish.spare_disk_gb);
+  field("disk_specs", wish.disk_specs);
+  field("disks", wish.disks);
+  field("disk_bytes", wish.disk_bytes);
+  field("former_disks", wish.former_disks);
+  field("disk_gb", wish.disk_gb);
+  field("interfaces", wish.interfaces);
+}
+
+void ListFields(Restart& restart, auto field) {
+  field("id", restart.id);
+  field("state", restart.state);
+  field("node", restart.node);
+  field("moves", restart.moves);
+  field("is_for_drain", restart.is_for_drain);
+  field("wish", restart.wish);
+  field("differences", restart.differences);
+  field("purpose", restart.purpose);
+  field("interfaces_digest", restart.interfaces_digest);
+  field("has_asked", restart.has_asked);
+  field("was_on", restart.was_on);
+  field("deadline", restart.deadline);
+  field("attempts", restart.attempts);
+  field("copied_bytes", restart.copied_bytes);
+  field("total_bytes", restart.total_bytes);
+  field("error", restart.error);
 }
 
 void ListFields(Instance& instance, auto field) {
@@ -171,19 +240,23 @@ void ListFields(Instance& instance, auto field) {
   field("", instance.request, "request_id");
   field("created_at", instance.created_at);
   field("delete_at", instance.delete_at);
+  field("lab_deadline", instance.lab_deadline, kNoColumn);
   field("leased", instance.leased, "(i.lease > 0)");
   field("member", instance.member);
   field("disk_gb", instance.disk_gb);
   field("devices", instance.devices);
   field("memory_surcharge_mb", instance.memory_surcharge_mb);
   field("waits_for_node", instance.waits_for_node);
-  field("undo", instance.undo);
+  field("undo_until", instance.undo_until);
   field("disks_from", instance.disks_from);
   field("power_ons", instance.power_ons);
   field("creation", instance.creation);
   field("stop_at", instance.stop_at);
   field("releases_capacity", instance.releases_capacity);
-  field("snapshots", instance.snapshots, "snapshot_schedule");
+  field("snapshots", instance.snapshots, store::lineage_copies::kScheduleOfInstance);
+  field("nested_virtualization", instance.nested_virtualization,
+        "(SELECT s.nested_virtualization FROM namespaces s WHERE s.name = i.namespace)");
+  field("restart", instance.restart);
   field("version", instance.version);
 }
 
@@ -275,6 +348,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("public_ip6", node.public_ip6);
   field("addresses4", node.addresses4);
   field("addresses6", node.addresses6);
+  field("public_subnets", node.public_subnets);
   field("hardware", node.hardware);
   field("undo_seconds", node.undo_s);
   field("public_url", node.public_url);
@@ -326,6 +400,7 @@ void ListFields(Blob& blob, auto field) {
   field("inspection_error", blob.inspection_error);
   field("is_missing", blob.is_missing, BlobIsMissing());
   field("flushed", blob.flushed);
+  field("user_data_of", blob.user_data_of);
 }
 
 void ListFields(Artifact& artifact, auto field) {
@@ -372,6 +447,8 @@ void ListFields(Snapshot& snapshot, auto field) {
   field("created_at", snapshot.created_at);
   field("thin", snapshot.thin);
   field("is_named", snapshot.is_named);
+  field("image_namespace", snapshot.image_namespace);
+  field("image_name", snapshot.image_name);
   field("flushed", snapshot.flushed, "(SELECT flushed FROM blobs WHERE uuid = s.blob_uuid)");
 }
 

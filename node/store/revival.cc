@@ -12,11 +12,8 @@ namespace sf::store {
 namespace {
 
 constexpr const char* kForgetStatements[] = {
-    "DELETE FROM join_tokens",
-    "DELETE FROM ports",
-    "DELETE FROM blob_locations",
+    "DELETE FROM join_tokens", "DELETE FROM ports", "DELETE FROM blob_locations",
     "UPDATE blobs SET inspect_node = ''",
-    "UPDATE instances SET undo_uuid = '', undo_node = '', undo_until = 0",
     "UPDATE nodes SET state = 'stopped', heartbeat = 0 WHERE state <> 'deleted'"};
 
 Result<void> ForgetSettings(Session& session) {
@@ -29,8 +26,8 @@ Result<void> ForgetSettings(Session& session) {
 Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& node,
                        bool has_deadline) {
   const std::string message =
-      fmt::format("its disks were lost with node {}: rebuild it, from a snapshot if it has one{}",
-                  node, has_deadline ? ", and check its deadline" : "");
+      fmt::format("{}{}: rebuild it, from a snapshot if it has one{}", kDisksLostWithNode, node,
+                  has_deadline ? ", and check its deadline" : "");
   return store.database.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(ChangeState(session, id, Transition::kLoseDisks, message));
     return store.events.Add(session, {Action::kInstanceFailed, id, {{"error", message}}});

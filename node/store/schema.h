@@ -18,7 +18,8 @@ inline constexpr int kSchemaVersion = 24;
 
 /// A daemon refuses a database whose schema_version is above this limit. That of all earlier
 /// releases is lower, so writing this number there keeps them from starting: see nodes/upgrade.h.
-inline constexpr int kVersionLimit = 26;
+/// Each release raises it by one.
+inline constexpr int kVersionLimit = 27;
 
 /// The last step that this program knows.
 int NewestStep();

@@ -78,16 +78,18 @@ CREATE TABLE apply_locks (
   CONSTRAINT apply_locks_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001
+-- Steps: 001 062
 CREATE TABLE artifact_versions (
   artifact_uuid CHAR(36) NOT NULL,
   version_index BIGINT NOT NULL,
   blob_uuid CHAR(36) NOT NULL,
+  created_at DOUBLE NOT NULL DEFAULT 0,
+  is_given TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (artifact_uuid,version_index),
   KEY by_blob (blob_uuid)
 );
 
--- Steps: 001 016 037 045 048 054
+-- Steps: 001 016 037 045 048 054 063 072
 CREATE TABLE artifacts (
   uuid CHAR(36) NOT NULL,
   namespace VARCHAR(63) NOT NULL,
@@ -110,6 +112,7 @@ CREATE TABLE artifacts (
   refresh_asked_us BIGINT NOT NULL DEFAULT 0,
   shared_with_children TINYINT NOT NULL DEFAULT 0,
   shared_from BIGINT NOT NULL DEFAULT 0,
+  lock_count BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_url (namespace,type,url_hash,live),
   KEY by_url (url_hash,live),
@@ -117,7 +120,8 @@ CREATE TABLE artifacts (
   KEY by_state (state,updated_at),
   KEY by_source (namespace,type,source_url(64)),
   KEY by_owner (namespace,live),
-  KEY by_sharing (live,shared,namespace)
+  KEY by_sharing (live,shared,namespace),
+  KEY by_sharing_and_type (live,shared,namespace,type)
 );
 
 -- Steps: 023
@@ -163,7 +167,7 @@ CREATE TABLE blob_metadata (
   CONSTRAINT blob_metadata_ibfk_1 FOREIGN KEY (blob_uuid) REFERENCES blobs (uuid) ON DELETE CASCADE
 );
 
--- Steps: 001 007 008 037 040 044 059
+-- Steps: 001 007 008 037 040 044 059 062 063 064
 CREATE TABLE blobs (
   uuid CHAR(36) NOT NULL,
   sha256 CHAR(64) NOT NULL,
@@ -183,6 +187,9 @@ CREATE TABLE blobs (
   bad_download_at DOUBLE NOT NULL DEFAULT 0,
   flushed TINYINT DEFAULT NULL,
   is_difference TINYINT NOT NULL DEFAULT 0,
+  backup_until_us BIGINT NOT NULL DEFAULT 0,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  user_data_of VARCHAR(63) NOT NULL DEFAULT '',
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_digest (sha256),
   KEY by_sha512 (sha512),
@@ -240,7 +247,7 @@ CREATE TABLE events (
   KEY by_position (position)
 );
 
--- Steps: 048
+-- Steps: 048 072
 CREATE TABLE grants (
   id CHAR(32) NOT NULL,
   first_id CHAR(32) NOT NULL,
@@ -256,7 +263,8 @@ CREATE TABLE grants (
   KEY by_owner (namespace),
   KEY by_grantor (by_id),
   KEY by_trust (through_id),
-  KEY by_end (ended_at)
+  KEY by_end (ended_at),
+  KEY by_key_name (by_key)
 );
 
 -- Steps: 027
@@ -298,7 +306,7 @@ CREATE TABLE instance_disks (
   KEY by_artifact (artifact_uuid)
 );
 
--- Steps: 021 026 037 049 051 056
+-- Steps: 021 026 037 049 051 056 063
 CREATE TABLE instance_groups (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -319,12 +327,13 @@ CREATE TABLE instance_groups (
   named_in_full TEXT DEFAULT NULL,
   published_from MEDIUMTEXT DEFAULT NULL,
   predates_job_isolation TINYINT NOT NULL DEFAULT 1,
+  lock_count BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_name (namespace,name),
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058 059
+-- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058 059 063 071 072
 CREATE TABLE instances (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -376,6 +385,9 @@ CREATE TABLE instances (
   boot_error TEXT NOT NULL DEFAULT '',
   member_needs_agent TINYINT NOT NULL DEFAULT 0,
   snapshot_schedule TEXT DEFAULT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  restart MEDIUMTEXT DEFAULT NULL,
+  lineage CHAR(36) NOT NULL DEFAULT '',
   PRIMARY KEY (uuid),
   KEY by_node (node,state),
   KEY by_name (namespace,name),
@@ -386,10 +398,12 @@ CREATE TABLE instances (
   KEY by_lease (lease),
   KEY by_undo (undo_uuid),
   KEY by_owner (namespace,state,group_uuid),
-  KEY by_disks_from (disks_from)
+  KEY by_disks_from (disks_from),
+  KEY by_lineage (lineage,namespace),
+  KEY by_awaited_node (waits_for_node)
 );
 
--- Steps: 004 006 020 026 049 051 057
+-- Steps: 004 006 020 026 049 051 057 063 066
 CREATE TABLE interfaces (
   uuid CHAR(36) NOT NULL,
   network_uuid CHAR(36) NOT NULL,
@@ -410,6 +424,8 @@ CREATE TABLE interfaces (
   floats_for_group TINYINT NOT NULL DEFAULT 0,
   floating_from TEXT DEFAULT NULL,
   published_from MEDIUMTEXT DEFAULT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  mac_chosen TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_mac (network_uuid,mac,live),
   KEY by_instance (instance_uuid,position),
@@ -424,6 +440,27 @@ CREATE TABLE join_tokens (
   PRIMARY KEY (digest)
 );
 
+-- Steps: 069 072
+CREATE TABLE kept_disks (
+  uuid CHAR(36) NOT NULL,
+  namespace VARCHAR(63) NOT NULL,
+  node VARCHAR(63) NOT NULL,
+  lineage CHAR(36) NOT NULL,
+  name VARCHAR(63) NOT NULL,
+  position BIGINT NOT NULL,
+  lived DOUBLE NOT NULL,
+  kept_at DOUBLE NOT NULL,
+  kept_until DOUBLE NOT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  lab_deleted TINYINT NOT NULL DEFAULT 0,
+  PRIMARY KEY (uuid),
+  KEY by_namespace (namespace,node),
+  KEY by_node (node,kept_until),
+  KEY by_lineage (lineage),
+  KEY by_position (namespace,position),
+  CONSTRAINT kept_disks_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
+);
+
 -- Steps: 059
 CREATE TABLE lab_deadlines (
   namespace VARCHAR(63) NOT NULL,
@@ -435,7 +472,7 @@ CREATE TABLE lab_deadlines (
   CONSTRAINT lab_deadlines_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 020 041
+-- Steps: 020 041 072
 CREATE TABLE lesser_keys (
   namespace VARCHAR(63) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -445,7 +482,20 @@ CREATE TABLE lesser_keys (
   expires_at BIGINT NOT NULL,
   created_at BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (namespace,name),
+  KEY by_name (name),
   CONSTRAINT lesser_keys_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
+);
+
+-- Steps: 068
+CREATE TABLE lineages (
+  uuid CHAR(36) NOT NULL,
+  instance_uuid CHAR(36) NOT NULL,
+  snapshot_schedule TEXT NOT NULL,
+  last_interfaces MEDIUMTEXT NOT NULL,
+  has_copies TINYINT NOT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  PRIMARY KEY (uuid),
+  KEY by_instance (instance_uuid)
 );
 
 -- Steps: 037
@@ -456,7 +506,14 @@ CREATE TABLE lost_disks (
   PRIMARY KEY (node,namespace)
 );
 
--- Steps: 038 044 059
+-- Steps: 063
+CREATE TABLE name_locks (
+  bucket INT NOT NULL,
+  lock_count BIGINT NOT NULL,
+  PRIMARY KEY (bucket)
+);
+
+-- Steps: 038 044 059 070
 CREATE TABLE named_snapshots (
   artifact_uuid CHAR(36) NOT NULL,
   lineage CHAR(36) NOT NULL,
@@ -468,8 +525,12 @@ CREATE TABLE named_snapshots (
   position BIGINT NOT NULL DEFAULT 0,
   scheduled_for CHAR(36) NOT NULL DEFAULT '',
   series VARCHAR(16) NOT NULL DEFAULT '',
+  instance_name VARCHAR(63) NOT NULL DEFAULT '',
+  instance_uuid CHAR(36) NOT NULL DEFAULT '',
   PRIMARY KEY (artifact_uuid),
-  KEY by_lineage (lineage)
+  KEY by_lineage (lineage),
+  KEY by_instance_name (instance_name),
+  KEY by_instance_uuid (instance_uuid)
 );
 
 -- Steps: 048
@@ -491,7 +552,7 @@ CREATE TABLE namespace_children (
   CONSTRAINT namespace_children_ibfk_2 FOREIGN KEY (parent) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 039 041
+-- Steps: 001 039 041 072
 CREATE TABLE namespace_keys (
   namespace VARCHAR(63) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -500,7 +561,9 @@ CREATE TABLE namespace_keys (
   made_on VARCHAR(63) DEFAULT NULL,
   orphaned TINYINT NOT NULL DEFAULT 0,
   created_at BIGINT NOT NULL DEFAULT 0,
-  PRIMARY KEY (namespace,name)
+  PRIMARY KEY (namespace,name),
+  KEY by_name (name),
+  KEY by_node (made_on)
 );
 
 -- Steps: 020
@@ -521,7 +584,7 @@ CREATE TABLE namespace_trust (
   KEY by_trusted (trusted)
 );
 
--- Steps: 001 006 020 029 031 035 050
+-- Steps: 001 006 020 029 031 035 050 063
 CREATE TABLE namespaces (
   name VARCHAR(63) NOT NULL,
   state VARCHAR(16) NOT NULL,
@@ -534,11 +597,14 @@ CREATE TABLE namespaces (
   reach TEXT DEFAULT NULL,
   public_ports VARCHAR(1200) NOT NULL DEFAULT '',
   stop_after BIGINT NOT NULL DEFAULT 0,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  has_default_quota TINYINT NOT NULL DEFAULT 0,
+  nested_virtualization TINYINT NOT NULL DEFAULT 1,
   PRIMARY KEY (name),
   KEY by_change (changed_at)
 );
 
--- Steps: 004 006 011 016 031 039 043 049 056
+-- Steps: 004 006 011 016 031 039 043 049 056 063
 CREATE TABLE networks (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(255) NOT NULL,
@@ -563,6 +629,7 @@ CREATE TABLE networks (
   isolated TINYINT NOT NULL DEFAULT 0,
   for_jobs TINYINT NOT NULL DEFAULT 0,
   initial_reach TEXT DEFAULT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   UNIQUE KEY one_per_vni (vni),
   KEY by_name (namespace,name),
@@ -579,7 +646,7 @@ CREATE TABLE node_storage (
   PRIMARY KEY (id)
 );
 
--- Steps: 001 003 005 010 017 020 025 030 031 035 036 038 039 040 042
+-- Steps: 001 003 005 010 017 020 025 030 031 035 036 038 039 040 042 063
 CREATE TABLE nodes (
   name VARCHAR(63) NOT NULL,
   ip VARCHAR(45) NOT NULL,
@@ -614,6 +681,8 @@ CREATE TABLE nodes (
   addresses6 MEDIUMTEXT DEFAULT NULL,
   replica_has_space TINYINT NOT NULL DEFAULT 0,
   addresses4 MEDIUMTEXT DEFAULT NULL,
+  lock_count BIGINT NOT NULL DEFAULT 0,
+  public_subnets MEDIUMTEXT DEFAULT NULL,
   PRIMARY KEY (name)
 );
 
@@ -625,6 +694,25 @@ CREATE TABLE ports (
   purpose VARCHAR(16) NOT NULL,
   PRIMARY KEY (node,port),
   UNIQUE KEY one_per_purpose (instance_uuid,purpose)
+);
+
+-- Steps: 071
+CREATE TABLE reservations (
+  instance_uuid CHAR(36) NOT NULL,
+  namespace VARCHAR(63) NOT NULL,
+  name VARCHAR(63) NOT NULL,
+  node VARCHAR(63) NOT NULL,
+  cpus BIGINT NOT NULL,
+  memory_mb BIGINT NOT NULL,
+  disk_gb BIGINT NOT NULL,
+  devices MEDIUMTEXT DEFAULT NULL,
+  quota_cpus BIGINT NOT NULL,
+  quota_memory_mb BIGINT NOT NULL,
+  quota_disk_gb BIGINT NOT NULL,
+  quota_devices BIGINT NOT NULL,
+  PRIMARY KEY (instance_uuid),
+  KEY by_name (namespace,name),
+  KEY by_node (node)
 );
 
 -- Steps: 002 039
@@ -644,7 +732,7 @@ CREATE TABLE schema_steps (
   PRIMARY KEY (step)
 );
 
--- Steps: 013 023 037 038
+-- Steps: 013 023 037 038 067 070
 CREATE TABLE snapshots (
   blob_uuid CHAR(36) NOT NULL,
   artifact_uuid CHAR(36) NOT NULL,
@@ -659,9 +747,12 @@ CREATE TABLE snapshots (
   thin TINYINT NOT NULL DEFAULT 0,
   keeps_disks TINYINT NOT NULL DEFAULT 0,
   is_named TINYINT NOT NULL DEFAULT 0,
+  image_namespace VARCHAR(63) NOT NULL DEFAULT '',
+  image_name VARCHAR(255) NOT NULL DEFAULT '',
   PRIMARY KEY (blob_uuid),
   KEY by_instance (instance_uuid),
-  KEY by_node (node,state)
+  KEY by_node (node,state),
+  KEY by_artifact (artifact_uuid)
 );
 
 -- Steps: 025

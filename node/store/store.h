@@ -17,8 +17,10 @@
 #include "node/store/images/upload_store.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/kept_disks_store.h"
+#include "node/store/instances/lineage_store.h"
+#include "node/store/instances/restart_store.h"
 #include "node/store/instances/snapshot_schedules.h"
-#include "node/store/instances/undo_store.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/cluster_store.h"
@@ -31,18 +33,22 @@ namespace sf::store {
 
 /// All stores, with the database that they share.
 struct Store {
-  Store(DatabaseOptions options, NodeId node, PortRange range)
-      : self(std::move(node)), ports(range), database(std::move(options)) {}
+  Store(DatabaseOptions options, NodeId node, ConsolePorts range, std::size_t replicas = 1)
+      : self(std::move(node)), ports(range), copies(replicas), database(std::move(options)) {}
   /// The same stores within the open transaction of `session`.
   Store(const Store& outer, Session& session, Finish finish)
-      : self(outer.self), ports(outer.ports), database(outer.database, session, finish) {}
+      : self(outer.self),
+        ports(outer.ports),
+        copies(outer.copies),
+        database(outer.database, session, finish) {}
 
   /// Calls `body` with stores whose changes all belong to one transaction. It is rolled back if
   /// `body` fails, or if `finish` says so. After a deadlock, `body` runs again.
   Result<void> Together(Finish finish, const std::function<Result<void>(Store&)>& body);
 
   const NodeId self;
-  const PortRange ports;
+  const ConsolePorts ports;
+  const std::size_t copies;  ///< This is the option BLOB_COPIES.
   Database database;
   EventStore events{database, self};
   ClusterStore cluster{database};
@@ -54,14 +60,16 @@ struct Store {
   NetworkStore networks{database, events};
   InterfaceStore interfaces{database, events};
   InstanceStore instances{database, events, ports};
+  LineageStore lineages{database};
   GroupStore groups{database, events};
   ArtifactStore artifacts{database, events};
   BlobStore blobs{database};
   BlobCopyStore blob_copies{database};
   SnapshotStore snapshots{database, events};
-  NamedSnapshotStore named_snapshots{database, events};
+  NamedSnapshotStore named_snapshots{database, events, copies};
   SnapshotScheduleStore snapshot_schedules{database, events};
-  UndoStore undos{database, events};
+  KeptDisksStore kept_disks{database, events};
+  RestartStore restarts{database, events};
   AgentOperationStore agent_operations{database, events};
   UploadStore uploads{database};
   WorkStore work{database};

@@ -9,6 +9,8 @@ sf_library(sf_types
   login.cc
   open_ports.cc
   reach.cc
+  snapshot_files.cc
   sources.cc
-  tags.cc)
+  tags.cc
+  time_of_day.cc)
 target_link_libraries(sf_types PUBLIC sf_common)

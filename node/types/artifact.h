@@ -60,6 +60,7 @@ struct VersionView {
   bool is_difference = false;
   std::vector<std::string> instances = {};
   bool missing = false;
+  std::optional<bool> flushed = {};
 };
 
 void ListApiFields(VersionView& view, auto field) {
@@ -80,6 +81,10 @@ void ListApiFields(VersionView& view, auto field) {
   field("instances", view.instances, {.about = "The instances that use it"});
   field("missing", view.missing,
         {.about = "Its file, or one that it depends on, is not on any node"});
+  field("flushed", view.flushed,
+        {.about = "Only for the copy of an instance's disk: false if the guest was running and did "
+                  "not flush its file systems",
+         .omitted_if_unset = true});
 }
 
 struct ArtifactView {

@@ -13,6 +13,7 @@
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/metadata.h"
+#include "node/types/open_ports.h"
 
 namespace sf {
 
@@ -24,14 +25,22 @@ constexpr auto NamesOf(ObjectKind /*any*/) {
                                            {ObjectKind::kGroup, "group"}});
 }
 
-enum class ChangeVerdict : std::uint8_t { kUnchanged, kInPlace, kReplace, kCreate, kDelete };
+enum class ChangeVerdict : std::uint8_t {
+  kUnchanged,
+  kInPlace,
+  kReplace,
+  kCreate,
+  kDelete,
+  kRestart
+};
 
 constexpr auto NamesOf(ChangeVerdict /*any*/) {
   return std::to_array<Named<ChangeVerdict>>({{ChangeVerdict::kUnchanged, "unchanged"},
                                               {ChangeVerdict::kInPlace, "in_place"},
                                               {ChangeVerdict::kReplace, "replace"},
                                               {ChangeVerdict::kCreate, "create"},
-                                              {ChangeVerdict::kDelete, "delete"}});
+                                              {ChangeVerdict::kDelete, "delete"},
+                                              {ChangeVerdict::kRestart, "restart"}});
 }
 
 /// Describes a field in which an object differs from a request.
@@ -53,6 +62,12 @@ void ListApiFields(Difference& difference, auto field) {
         {.about = "Whether it can be changed without losing a disk"});
 }
 
+inline constexpr FieldRules kPurgeOfReplacement = {
+    .about =
+        "Erase the present disks instead of keeping them for an undo. Without it, a lack of "
+        "space for both the old and the new disks is a 409",
+    .omitted_if_unset = true};
+
 /// This is the answer to a whole request for an object that exists.
 struct ChangeView {
   static constexpr std::string_view kSchema = "Change";
@@ -67,6 +82,8 @@ struct ChangeView {
   bool loses_disks = false;
   std::optional<bool> keeps_old_disks = {};
   std::int64_t undo_s = 0;
+  bool restarts_guest = false;
+  std::optional<std::string> node = {};
 };
 
 void ListApiFields(ChangeView& change, auto field) {
@@ -76,15 +93,20 @@ void ListApiFields(ChangeView& change, auto field) {
         {.about = "The UUID of the object or of its replacement. A dry run allocates none"});
   field("differences", change.differences, {});
   field("loses_disks", change.loses_disks, {});
-  field("keeps_old_disks", change.keeps_old_disks,
-        {.about = "If an instance with disks is replaced: whether they are kept until its "
-                  "replacement has started",
-         .omitted_if_unset = true});
   field(
-      "undo_seconds", change.undo_s,
-      {.about =
-           "How long the old disks are then kept for an undo, if their node has enough disk space",
+      "keeps_old_disks", change.keeps_old_disks,
+      {.about = "If an instance with disks is replaced or deleted: whether they are kept, at least "
+                "until its replacement has started",
        .omitted_if_unset = true});
+  field("undo_seconds", change.undo_s,
+        {.about = "How long the old disks are kept for an undo, unless their node needs the space",
+         .omitted_if_unset = true});
+  field("restarts_guest", change.restarts_guest,
+        {.about = "For a restart: whether the guest runs. Otherwise it stays off",
+         .omitted_if_unset = true});
+  field("node", change.node,
+        {.about = "For a restart: the node to which the instance moves, if it does",
+         .omitted_if_unset = true});
 }
 
 /// Returns whether the change of a group gives all of its members a successor.
@@ -119,14 +141,15 @@ struct StepOutcome : ChangeView {
   static constexpr std::string_view kExample = R"({"verdict": "create"})";
 
   std::int64_t step = 0;
-  std::vector<int> unpublish_first = {};
+  std::vector<nlohmann::json> unpublish_first = {};
   std::vector<std::string> warnings = {};
 };
 
 void ListApiFields(StepOutcome& outcome, auto field) {
   field("step", outcome.step, {.about = "Its position in the request, from 0"});
   field("unpublish_first", outcome.unpublish_first,
-        {.about = "If objects swap ports: the ports to unpublish before the first step"});
+        {.about = "If objects swap ports: the ports and ranges to unpublish before the first step"},
+        DescribedAs<OpenPortList>());
   field("warnings", outcome.warnings, {.about = "The warnings that the real request would return"});
   ListApiFields(static_cast<ChangeView&>(outcome), field);
 }

@@ -21,11 +21,9 @@ struct SnapshotRequest {
 
 void ListApiFields(SnapshotRequest& request, auto field) {
   field("all", request.all,
-        {.about = "Snapshot all disks, and the NVRAM if the instance has uefi"});
+        {.about = "Snapshot all disks, and the NVRAM and the TPM if the instance has them"});
   field("device", request.device, {.about = "The name of the disk in the guest, like vda"});
-  field("thin", request.thin,
-        {.about = "Store only the differences from the disk's image. If several disks of a running "
-                  "instance are snapshotted, they are copied in full."});
+  field("thin", request.thin, {.about = "Store only the differences from the disk's image"});
 }
 
 struct AskedSnapshot {

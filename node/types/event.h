@@ -17,11 +17,14 @@ namespace sf {
 struct EventQuery {
   std::optional<std::string> event_type = {};
   std::int64_t limit = 100;
+  std::optional<std::int64_t> before = {};
 };
 
 void ListApiFields(EventQuery& request, auto field) {
   field("event_type", request.event_type, {.about = "audit, mutate, status, usage, …"});
   field("limit", request.limit, {.about = "Maximum number of events", .least = 1, .most = 10'000});
+  field("before", request.before,
+        {.about = "The id of the last event of the previous page", .least = 0});
 }
 
 struct AllEventsQuery : EventQuery {
@@ -30,25 +33,24 @@ struct AllEventsQuery : EventQuery {
   std::optional<std::int64_t> since = {};
   std::optional<std::int64_t> until = {};
   std::optional<std::string> by = {};
-  std::optional<std::int64_t> before = {};
   std::optional<std::string> after = {};
   bool children = false;
 };
 
 void ListApiFields(AllEventsQuery& request, auto field) {
   ListApiFields(static_cast<EventQuery&>(request), field);
-  field("name", request.name,
-        {.about = "Only events of objects with this name or UUID", .is_name = true});
+  field(
+      "name", request.name,
+      {.about = "Only events of objects with this name, NAMESPACE/NAME or UUID", .is_name = true});
   field("namespace", request.name_space,
         {.about = "Only events in this namespace", .is_name = true});
   field("children", request.children, {.about = "Include the children of the namespace"});
   field("since", request.since, {.about = "Seconds since the epoch", .least = 0});
   field("until", request.until, {.about = "Seconds since the epoch, exclusive", .least = 0});
   field("by", request.by,
-        {.about = "Only events caused by this NAMESPACE, NAMESPACE/KEY or email address",
+        {.about = "Only events caused by this NAMESPACE, KEY, NAMESPACE/KEY, email address, or "
+                  "part of the cluster, such as timer",
          .is_name = true});
-  field("before", request.before,
-        {.about = "The id of the last event of the previous page", .least = 0});
   field("after", request.after,
         {.about = "Follow new events: now, or the cursor of the last response. The response is "
                   "then an EventPage, and wait delays it until it has an event.",

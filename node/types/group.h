@@ -123,6 +123,7 @@ struct GroupView : GroupSettings {
   std::string uuid;
   std::string name_space;
   std::string ready;
+  nlohmann::json previous_instance;
   std::vector<GroupMemberView> members;
   std::int64_t members_ready = 0;
   std::int64_t members_serving = 0;
@@ -139,6 +140,10 @@ void ListApiFields(GroupView& view, auto field) {
   field("namespace", view.name_space, {});
   ListApiFields(static_cast<GroupSettings&>(view), field);
   field("ready", view.ready, {.about = "The health check: created, agent or tcp/PORT"});
+  field(
+      "previous_instance", view.previous_instance,
+      {.about = "The settings that an undo returns to, if there are any", .omitted_if_unset = true},
+      DescribedAs<MemberCreate>());
   field("members", view.members, {});
   field("members_ready", view.members_ready,
         {.about = "The number of instances that are serving and up to date"});

@@ -13,8 +13,14 @@
 
 namespace sf {
 
+/// The flash memory of a firmware, which holds the UEFI variables, consists of whole blocks.
+inline constexpr std::int64_t kNvramBlockBytes = 4096;
+
 /// This key of a blob's metadata says where the image came from.
 inline constexpr const char* kOriginKey = "origin";
+/// `sf build` begins the origin like this, and stores the digest of its inputs under kRecipeKey.
+inline constexpr const char* kBuiltFrom = "built from ";
+inline constexpr const char* kRecipeKey = "build";
 
 enum class ImageKind : std::uint8_t { kShortName, kLabel, kUpload, kSnapshot, kUrl };
 

@@ -166,6 +166,7 @@ struct InstanceSettings {
   bool uefi = false;
   bool secure_boot = false;
   std::optional<std::string> nvram_template;
+  std::optional<std::string> tpm_template;
   ConfigDrive config_drive = ConfigDrive::kOpenstackDisk;
   std::vector<std::string> side_channels = {"sf-agent"};
   std::int64_t spare_disk_gb = 0;
@@ -187,17 +188,25 @@ void ListApiFields(InstanceSettings& settings, auto field) {
   field("ssh_key", settings.ssh_key, {.about = "Public keys, one per line"});
   field("user_data", settings.user_data, {.about = "base64; for cloud-init"});
   field("video", settings.video, {});
-  field("uefi", settings.uefi, {.about = "On arm64, all guests boot with UEFI"});
+  field("uefi", settings.uefi,
+        {.about =
+             "If a request leaves it out, it becomes true when the node finds that the first disk "
+             "has an EFI partition and no BIOS boot code. On arm64, all guests boot with UEFI"});
   field("secure_boot", settings.secure_boot, {.about = "Requires uefi"});
   field("nvram_template", settings.nvram_template,
         {.about = "label:NAME or sf://blob/UUID; requires uefi"});
+  field("tpm_template", settings.tpm_template,
+        {.about =
+             "The state that its TPM begins with: label:NAME or sf://blob/UUID; requires windows"});
   field("configdrive", settings.config_drive, {});
   field("side_channels", settings.side_channels,
         {.about = "sf-agent is the agent's channel", .most_entries = 8});
-  field("spare_disk", settings.spare_disk_gb,
-        {.about = "GB to add to the image size for the first disk, if that disk has no size",
-         .least = 0,
-         .most = kMaxDiskGb});
+  field(
+      "spare_disk", settings.spare_disk_gb,
+      {.about = "GB to add to the image size for the first disk, if that disk has no size. A saved "
+                "or built image already includes the default of 8, so it gets only another value",
+       .least = 0,
+       .most = kMaxDiskGb});
   field("devices", settings.devices,
         {.about = "PCI devices to pass through, each as a vendor and product ID: 10de:2684",
          .most_entries = 16});

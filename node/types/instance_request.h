@@ -59,7 +59,99 @@ void ListApiFields(NewInstanceRequest& request, auto field) {
 
 struct InstanceUpdate : Update<InstanceCreate> {
   static constexpr std::string_view kSchema = "InstanceUpdate";
+
+  bool purge = false;
+  bool restart = false;
 };
+
+void ListApiFields(InstanceUpdate& request, auto field) {
+  ListApiFields(static_cast<Update<InstanceCreate>&>(request), field);
+  field("purge", request.purge, kPurgeOfReplacement);
+  field("restart", request.restart,
+        {.about = "Allow a restart with the same disks, if only cpus, memory, devices, network, "
+                  "placed_on, the sizes of disks and added blank disks need one. It comes before "
+                  "replace"});
+}
+
+struct DiskGrowth {
+  static constexpr std::string_view kSchema = "DiskGrowth";
+  static constexpr std::string_view kExample = R"({"device": "vdc", "size": 200})";
+
+  std::optional<std::string> device = {};
+  std::int64_t size_gb = 0;
+};
+
+void ListApiFields(DiskGrowth& growth, auto field) {
+  field("device", growth.device, {.about = "Default: the first disk"});
+  field("size", growth.size_gb,
+        {.about = "In GB", .required = true, .least = 1, .most = kMaxDiskGb});
+}
+
+struct BlankDiskCreate {
+  static constexpr std::string_view kSchema = "BlankDiskCreate";
+  static constexpr std::string_view kExample = R"({"size": 50})";
+
+  std::int64_t size_gb = 0;
+};
+
+void ListApiFields(BlankDiskCreate& disk, auto field) {
+  field("size", disk.size_gb, {.about = "In GB", .required = true, .least = 1, .most = kMaxDiskGb});
+}
+
+struct InstanceSet {
+  static constexpr std::string_view kSchema = "InstanceSet";
+  static constexpr std::string_view kExample =
+      R"({"memory": 2048, "disk_sizes": [{"size": 20}], "add_disks": [{"size": 50}]})";
+
+  std::optional<std::string> name = {};
+  std::optional<std::int64_t> cpus = {};
+  std::optional<std::int64_t> memory_mb = {};
+  std::vector<DiskGrowth> disk_sizes = {};
+  std::vector<BlankDiskCreate> add_disks = {};
+  std::optional<std::vector<std::string>> devices = {};
+  std::optional<std::vector<InterfaceCreate>> interfaces = {};
+  std::optional<std::string> placed_on = {};
+  bool unpin = false;
+  bool dry_run = false;
+};
+
+void ListApiFields(InstanceSet& request, auto field) {
+  field("name", request.name, {});
+  field("cpus", request.cpus, {.least = 1, .most = kMaxCpus});
+  field("memory", request.memory_mb,
+        {.about = "In MB", .least = kLeastMemoryMb, .most = kMaxMemoryMb});
+  field("disk_sizes", request.disk_sizes, {.about = "A disk can only grow", .most_entries = 24});
+  field("add_disks", request.add_disks, {.most_entries = 24});
+  field("devices", request.devices, {.about = "All its PCI devices", .most_entries = 16});
+  field("network", request.interfaces,
+        {.about = "All its interfaces. Those that stay keep their addresses and ports",
+         .most_entries = kMaxInterfaces});
+  field("placed_on", request.placed_on, {.about = "Pin it to this node, and move it there"});
+  field("unpin", request.unpin, {.about = "Let it run on any node"});
+  field("dry_run", request.dry_run, {.about = "Validate the request without changing anything"});
+}
+
+inline constexpr FieldRules kPurgeOfDeletion = {
+    .about = "Erase the disks at once instead of keeping them for an undo",
+    .omitted_if_unset = true};
+
+struct InstanceDelete : Scope {
+  bool purge = false;
+};
+
+void ListApiFields(InstanceDelete& request, auto field) {
+  ListApiFields(static_cast<Scope&>(request), field);
+  field("purge", request.purge, kPurgeOfDeletion);
+}
+
+struct DeleteAllInstancesRequest : DeleteAllRequest {
+  bool purge = false;
+};
+
+void ListApiFields(DeleteAllInstancesRequest& request, auto field) {
+  ListApiFields(static_cast<DeleteAllRequest&>(request), field);
+  field("purge", request.purge, kPurgeOfDeletion);
+}
 
 /// An empty name or tag matches nothing, so that an unset variable in a script does not select all.
 struct InstanceQuery : ListQuery {
@@ -82,6 +174,7 @@ struct InstanceRebuild {
   std::optional<std::string> image = {};
   std::optional<std::int64_t> cpus = {};
   std::optional<std::int64_t> memory = {};
+  bool purge = false;
   bool dry_run = false;
 };
 
@@ -89,6 +182,7 @@ void ListApiFields(InstanceRebuild& request, auto field) {
   field("image", request.image, {.about = "A different base image for the first disk"});
   field("cpus", request.cpus, {.least = 1, .most = kMaxCpus});
   field("memory", request.memory, {.about = "MB", .least = 1, .most = kMaxMemoryMb});
+  field("purge", request.purge, kPurgeOfReplacement);
   field("dry_run", request.dry_run,
         {.about = "Validate the request without changing anything. The response is a Change"});
 }

@@ -13,6 +13,8 @@
 #include "node/types/interface.h"
 #include "node/types/login.h"
 #include "node/types/metadata.h"
+#include "node/types/port.h"
+#include "node/types/restart.h"
 
 namespace sf {
 
@@ -89,6 +91,7 @@ struct InstanceView : InstanceSettings {
   std::int64_t version = 0;
   std::optional<std::string> requested_placement;
   std::optional<std::string> group_uuid;
+  std::vector<InstancePortView> group_ports;
   std::optional<std::string> replaces;
   std::optional<std::string> waits_for_node;
   std::optional<double> undo_until;
@@ -96,13 +99,31 @@ struct InstanceView : InstanceSettings {
   std::optional<std::string> created_by;
   std::optional<double> stop_at;
   std::optional<SnapshotScheduleView> snapshots;
+  std::optional<RestartView> restart;
+  std::vector<std::string> former_uuids;
 };
 
 void ListDeletionFields(InstanceView& view, auto field) {
   field("delete_after", view.delete_after_s, {.about = "As in its request"});
   field("delete_at", view.delete_at,
-        {.about = "When it will be deleted, in seconds since the epoch; null: only on request"});
+        {.about = "When it will be deleted, by its own deadline or that of its lab file, in "
+                  "seconds since the epoch; null: only on request"});
   field("lease", view.lease, {.about = "Whether it is deleted if its lease is not renewed"});
+}
+
+void ListPendingFields(InstanceView& view, auto field) {
+  field("stop_at", view.stop_at,
+        {.about = "When it will be stopped, in seconds since the epoch; see stop_after of its "
+                  "namespace",
+         .omitted_if_unset = true});
+  field("snapshots", view.snapshots,
+        {.about = "The schedule of its snapshots, if it has one", .omitted_if_unset = true});
+  field("restart", view.restart,
+        {.about = "The resize or move that is under way, or the last one if it has failed",
+         .omitted_if_unset = true});
+  field("former_uuids", view.former_uuids,
+        {.about = "The UUIDs that it had before its resizes and moves. They still find it",
+         .omitted_if_unset = true});
 }
 
 void ListApiFields(InstanceView& view, auto field) {
@@ -143,10 +164,12 @@ void ListApiFields(InstanceView& view, auto field) {
         {.about = "The placed_on of its request", .omitted_if_unset = true});
   field("group_uuid", view.group_uuid,
         {.about = "Its group, if it is in one", .omitted_if_unset = true});
+  field("group_ports", view.group_ports,
+        {.about = "In a GET: the ports that its group has published", .omitted_if_unset = true});
   field("replaces", view.replaces,
         {.about = "The UUID that it had before its last rebuild", .omitted_if_unset = true});
   field("undo_until", view.undo_until,
-        {.about = "The deadline for undoing its last rebuild, in seconds since the epoch",
+        {.about = "Until when its deletion or last replacement can be undone, like delete_at",
          .omitted_if_unset = true});
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",
@@ -156,12 +179,7 @@ void ListApiFields(InstanceView& view, auto field) {
                   "keep it. Null if an older release did not record it"});
   field("created_by", view.created_by,
         {.about = "The key that created it, as NAMESPACE/KEY, or a part of the cluster; likewise"});
-  field("stop_at", view.stop_at,
-        {.about = "When it will be stopped, in seconds since the epoch; see stop_after of its "
-                  "namespace",
-         .omitted_if_unset = true});
-  field("snapshots", view.snapshots,
-        {.about = "The schedule of its snapshots, if it has one", .omitted_if_unset = true});
+  ListPendingFields(view, field);
 }
 
 }  // namespace sf

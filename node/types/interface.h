@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <nlohmann/json.hpp>
@@ -62,7 +63,8 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
         {.about = "virtio, e1000, e1000e, rtl8139, ne2k_pci, pcnet or vmxnet3"});
   field("float", nic.floating, {.about = "Also assign a floating address"});
   field("open_ports", nic.open_ports,
-        {.about = "The ports to open on the floating address, like 22 or 53/udp; all: every port. "
+        {.about = "The ports to open on the floating address, like 22, 53/udp or 60000-61000; all: "
+                  "every port. "
                   "Default: those that are open now. A new address needs them, but the requests "
                   "of the original API open all without them"},
         OpenPortsShape());
@@ -70,7 +72,7 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
 }
 
 /// A published port is a port on the outside of the network's gateway. It leads to a port of the
-/// guest.
+/// guest. The ports of a range keep their numbers, so its `to` is its `port`.
 struct PublishedPort {
   static constexpr std::string_view kSchema = "PublishedPort";
   static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
@@ -80,12 +82,18 @@ struct PublishedPort {
   bool is_public = false;
   Sources from = Sources::All();
   Protocol protocol = Protocol::kBoth;
+  int last_port = 0;  ///< 0: it is no range
+
+  PortRange range() const { return {port, std::max(port, last_port)}; }
+  PortRange target() const { return {to, std::max(to, last_port)}; }
 
   bool operator==(const PublishedPort&) const = default;
 };
 
 void ListApiFields(PublishedPort& port, auto field) {
   field("port", port.port, {.about = "The external port"});
+  field("last_port", port.last_port,
+        {.about = "The end of the range that begins at port", .omitted_if_unset = true});
   field("to", port.to, {.about = "The port on the instance"});
   field("public", port.is_public,
         {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
@@ -117,11 +125,19 @@ struct PortCreate {
   bool is_public = false;
   nlohmann::json from = {};
   std::optional<Protocol> protocol = {};
+  std::optional<int> last_port = {};
+
+  PortRange range() const { return {port, last_port.value_or(port)}; }
 };
 
 void ListApiFields(PortCreate& port, auto field) {
   field("port", port.port,
         {.about = "The external port", .required = true, .least = 1, .most = kLastPort});
+  field("last_port", port.last_port,
+        {.about = "Publish the range from port to this one. Its ports keep their numbers",
+         .least = 1,
+         .most = kLastPort,
+         .omitted_if_unset = true});
   field("to", port.to,
         {.about = "The port on the instance; default: the same", .least = 1, .most = kLastPort});
   field("public", port.is_public,
@@ -155,6 +171,7 @@ struct InterfaceView {
   std::string network_uuid;
   std::string instance_uuid;
   std::string mac;
+  bool is_mac_chosen = false;
   std::optional<std::string> ipv4;
   std::optional<std::string> ipv6 = {};
   int order = 0;
@@ -173,13 +190,16 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("network_uuid", nic.network_uuid, {});
   field("instance_uuid", nic.instance_uuid, {});
   field("macaddr", nic.mac, {});
+  field("macaddr_chosen", nic.is_mac_chosen,
+        {.about = "Whether a request has named macaddr", .omitted_if_unset = true});
   field("ipv4", nic.ipv4, {});
   field("ipv6", nic.ipv6, {.about = "In a network with ipv6", .omitted_if_unset = true});
   field("order", nic.order, {});
   field("model", nic.model, {});
   field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});
   field("open_ports", nic.open_ports,
-        {.about = "The open ports of the floating address, like 22 or 53/udp; null: all"},
+        {.about =
+             "The open ports of the floating address, like 22, 53/udp or 60000-61000; null: all"},
         DescribedAs<std::optional<OpenPortList>>());
   field("from", nic.from.encoded(),
         {.about = "Only these netblocks may connect to the floating address",

@@ -40,8 +40,7 @@ void ListApiFields(LoginRequest& request, auto field) {
 struct SessionView {
   static constexpr std::string_view kExample =
       R"({"access_token": "eyJhbGciOi…", "token_type": "Bearer", "expires_in": 900,
-          "nodes": ["https://192.0.2.11:13000"], "idempotency_key": true, "reasons": true,
-          "release": "0.7.0+g1a2b3c4",
+          "nodes": ["https://192.0.2.11:13000"], "release": "0.8.0+g1a2b3c4",
           "key_name": "deploy", "read_only": false, "manages_keys": true})";
   static constexpr std::array<std::string_view, 1> kTokenTypeValues = {"Bearer"};
 
@@ -50,9 +49,6 @@ struct SessionView {
   std::int64_t expires_in = 0;
   std::vector<std::string> nodes = {};
   std::string release = {};
-  // The sf of 0.6.0 reads these two.
-  bool idempotency_key = true;
-  bool reasons = true;
   std::string key_name = {};
   bool read_only = false;
   bool manages_keys = false;
@@ -65,8 +61,6 @@ void ListApiFields(SessionView& view, auto field) {
   field("expires_in", view.expires_in, {.about = "In seconds"});
   field("nodes", view.nodes, {.about = "The URLs of all nodes that are up"});
   field("release", view.release, {.about = "This node's version and commit"});
-  field("idempotency_key", view.idempotency_key, {.about = "Always true"});
-  field("reasons", view.reasons, {.about = "Always true"});
   field("key_name", view.key_name, {});
   field("read_only", view.read_only, {.about = "The key is read-only"});
   field("manages_keys", view.manages_keys, {.about = "The key can create and delete keys"});
@@ -94,6 +88,13 @@ void ListApiFields(TrustView& view, auto field) {
   field("full", view.full, {.about = "Namespaces that may manage this one"});
 }
 
+inline constexpr FieldRules kDefaultDiskQuotaField = {
+    .about =
+        "In GB. Until its disk limit is set or removed, a new top-level namespace may use half "
+        "of the cluster's disk space. Its children share that, unless its budget limits their "
+        "disks. A list has it only with used",
+    .omitted_if_unset = true};
+
 struct NamespaceView {
   static constexpr std::string_view kSchema = "Namespace";
   static constexpr std::string_view kExample =
@@ -110,6 +111,8 @@ struct NamespaceView {
   std::map<std::string, std::int64_t> keys_created_at = {};
   TrustView trust = {};
   Limits limits = {};
+  std::optional<std::int64_t> default_disk_quota = {};
+  bool nested_virtualization = false;
   nlohmann::json reach = {};
   std::optional<std::string> public_ports = {};
   std::optional<std::int64_t> stop_after = {};
@@ -132,6 +135,9 @@ void ListApiFields(NamespaceView& view, auto field) {
          .omitted_if_unset = true});
   field("trust", view.trust, {});
   field("limits", view.limits, {.about = "Its quota, by resource; no entry: no limit"});
+  field("default_disk_quota", view.default_disk_quota, kDefaultDiskQuotaField);
+  field("nested_virtualization", view.nested_virtualization,
+        {.about = "Its guests may run virtual machines of their own"});
   field("reach", view.reach,
         {.about = "The external destinations that its networks may reach; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
@@ -183,7 +189,7 @@ void ListApiFields(KeyRights& request, auto field) {
 }
 
 struct KeyRequest : KeyRights {
-  static constexpr std::string_view kExample = R"({"key": "a long secret"})";
+  static constexpr std::string_view kExample = R"({"key": "another long secret"})";
 
   std::string key = {};
 };
@@ -264,6 +270,7 @@ struct LimitsRequest : Amounts {
       R"({"cpus": 1000, "memory": 64000000, "disk": 500000, "instances": null})";
 
   std::optional<std::int64_t> devices = {};
+  std::optional<bool> nested_virtualization = {};
 };
 
 void ListApiFields(LimitsRequest& request, auto field) {
@@ -272,6 +279,9 @@ void ListApiFields(LimitsRequest& request, auto field) {
         {.about = "PCI devices. Without this limit, only system gets any",
          .least = 0,
          .most = kLargestLimit});
+  field("nested_virtualization", request.nested_virtualization,
+        {.about = "Whether its guests may run virtual machines of their own, from their next "
+                  "start. Only system may change this"});
 }
 
 struct BudgetRequest : Amounts {
@@ -364,6 +374,7 @@ struct InvitationView {
   std::optional<std::int64_t> expires_at = {};
   std::optional<std::string> public_url = {};
   nlohmann::json reach = {};
+  std::optional<std::int64_t> default_disk_quota = {};
 };
 
 void ListApiFields(InvitationView& view, auto field) {
@@ -379,6 +390,7 @@ void ListApiFields(InvitationView& view, auto field) {
   field("reach", view.reach,
         {.about = "The external destinations that the namespace may reach; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
+  field("default_disk_quota", view.default_disk_quota, kDefaultDiskQuotaField);
 }
 
 /// The cluster's list, as a request and as an answer.

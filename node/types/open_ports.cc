@@ -38,7 +38,7 @@ Result<std::optional<AdmittedPorts>> ParseOpenPorts(const json& given, const std
     if (!port) {
       return WrongField(field,
                         "has the invalid entry '{:.40}': expected ports from 1 to {}, like 22,443 "
-                        "or 53/udp, or only the word all",
+                        "or 53/udp, a range like 60000-61000, or only the word all",
                         word, kLastPort);
     }
     const auto same = std::ranges::find(ports, port->port, &OpenPort::port);
@@ -47,7 +47,9 @@ Result<std::optional<AdmittedPorts>> ParseOpenPorts(const json& given, const std
     } else {
       same->protocol = Union(same->protocol, port->protocol);
     }
-    if (ports.size() > kMaxPorts) return WrongField(field, "has more than {} ports", kMaxPorts);
+    if (ports.size() > kMaxPorts)
+      return WrongField(field, "has more than {} entries; join ports in a range, like 60000-61000",
+                        kMaxPorts);
   }
   return ports;
 }

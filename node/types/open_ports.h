@@ -19,9 +19,8 @@
 namespace sf {
 
 /// An interface has at most this many published ports, and this many open ports at its floating
-/// address.
+/// address. A range counts as one.
 inline constexpr std::size_t kMaxPorts = 32;
-inline constexpr std::int64_t kLastPort = 65535;
 
 constexpr auto NamesOf(Protocol /*any*/) {
   return std::to_array<Named<Protocol>>(
@@ -32,8 +31,8 @@ constexpr auto NamesOf(Protocol /*any*/) {
 using OpenPortList = std::vector<std::variant<std::string, int>>;
 using OpenPortsShape = DescribedAs<std::variant<OpenPortList, std::string>>;
 
-/// Reads "all", or ports like 22 and "53/udp" in a list or with commas. Returns nothing for null,
-/// which leaves the ports unchanged. kInvalid blames `field`.
+/// Reads "all", or ports like 22, "53/udp" and "100-200" in a list or with commas. Returns nothing
+/// for null, which leaves the ports unchanged. kInvalid blames `field`.
 Result<std::optional<AdmittedPorts>> ParseOpenPorts(const nlohmann::json& given,
                                                     const std::string& field);
 

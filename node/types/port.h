@@ -22,29 +22,30 @@ void ListApiFields(UnpublishRequest& request, auto field) {
   field("protocol", request.protocol, {.about = "The one to close", .omitted_if_unset = true});
 }
 
-struct PortView {
+struct InstanceUnpublishRequest : UnpublishRequest {
+  std::optional<std::string> network = {};
+};
+
+void ListApiFields(InstanceUnpublishRequest& request, auto field) {
+  ListApiFields(static_cast<UnpublishRequest&>(request), field);
+  field("network", request.network,
+        {.about = "Close it only on this network; default: on all of the instance's networks",
+         .omitted_if_unset = true});
+}
+
+struct PortView : PublishedPort {
+  static constexpr std::string_view kSchema = {};
   static constexpr std::string_view kExample =
       R"({"address": "192.168.20.5", "port": 80, "to": 8080})";
 
   std::string address = {};
-  int port = 0;
-  int to = 0;
-  bool is_public = false;
   std::optional<std::vector<PublicAddress>> public_addresses = {};
-  Sources from = Sources::All();
-  Protocol protocol = Protocol::kBoth;
 };
 
 void ListApiFields(PortView& view, auto field) {
   field("address", view.address, {.about = "The address at which it is published"});
-  field("port", view.port, {});
-  field("to", view.to, {.about = "The port on the instance"});
-  field("public", view.is_public,
-        {.about = "Whether each node forwards it from its own address", .omitted_if_unset = true});
+  ListApiFields(static_cast<PublishedPort&>(view), field);
   field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
-  field("from", view.from.encoded(),
-        {.about = "Only these netblocks may connect", .omitted_if_unset = true});
-  field("protocol", view.protocol, {.about = "Absent for both", .omitted_if_unset = true});
 }
 
 struct InstancePortView : PortView {
@@ -72,10 +73,12 @@ struct FloatRequest {
 };
 
 void ListApiFields(FloatRequest& request, auto field) {
-  field("ports", request.ports,
-        {.about = "Only these ports accept connections, like 22 or 53/udp; all: every port. "
-                  "Default: unchanged, or else all"},
-        OpenPortsShape());
+  field(
+      "ports", request.ports,
+      {.about =
+           "Only these ports accept connections, like 22, 53/udp or 60000-61000; all: every port. "
+           "Default: unchanged, or else all"},
+      OpenPortsShape());
   field("from", request.from, kSourcesRules, SourcesShape());
 }
 

@@ -29,14 +29,6 @@ bool Covers(const std::string& wide, const std::string& narrow) {
   return outer && inner && outer->Overlaps(*inner) && outer->size() >= inner->size();
 }
 
-bool IsPartOfInternet(const std::string& entry) {
-  const auto overlaps = [&entry](const std::string& block) {
-    return Covers(block, entry) || Covers(entry, block);
-  };
-  return IsNetblockEntry(entry) && std::ranges::none_of(kNotInternet, overlaps) &&
-         std::ranges::none_of(kNotInternet6, overlaps);
-}
-
 /// Leaves out the entries that others include.
 Reach Shortest(const std::set<std::string>& entries) {
   Reach reach;
@@ -110,6 +102,14 @@ nlohmann::json ReachView(const Reach& reach) {
   return shown;
 }
 
+bool IsPublicNetblock(const std::string& entry) {
+  const auto overlaps = [&entry](const std::string& block) {
+    return Covers(block, entry) || Covers(entry, block);
+  };
+  return IsNetblockEntry(entry) && std::ranges::none_of(kNotInternet, overlaps) &&
+         std::ranges::none_of(kNotInternet6, overlaps);
+}
+
 Reach Narrowed(const Reach& one, const Reach& other) {
   if (one.empty() || other.empty()) return one.empty() ? other : one;
   std::set<std::string> both;
@@ -122,8 +122,15 @@ Reach Narrowed(const Reach& one, const Reach& other) {
   const bool other_has_internet = std::ranges::contains(other, kInternet);
   if (one_has_internet != other_has_internet)
     std::ranges::copy_if(one_has_internet ? other : one, std::inserter(both, both.end()),
-                         IsPartOfInternet);
+                         IsPublicNetblock);
   return Shortest(both);
+}
+
+Reach Widened(const Reach& one, const Reach& other) {
+  std::set<std::string> all(one.begin(), one.end());
+  all.insert(other.begin(), other.end());
+  all.erase(kNoReach);
+  return Shortest(all);
 }
 
 bool AllowsAddress(const Reach& reach, const std::string& address) {

@@ -40,6 +40,12 @@ nlohmann::json ReachView(const Reach& reach);
 /// includes each netblock that has no private address.
 Reach Narrowed(const Reach& one, const Reach& other);
 
+/// Returns the destinations that either list allows. Neither may be empty.
+Reach Widened(const Reach& one, const Reach& other);
+
+/// Whether the netblock has no private address.
+bool IsPublicNetblock(const std::string& entry);
+
 /// Whether the list allows this address of either family, whatever name has led to it.
 bool AllowsAddress(const Reach& reach, const std::string& address);
 

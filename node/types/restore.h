@@ -111,6 +111,8 @@ struct NamedSnapshotView {
   std::vector<SnapshotDiskView> disks;
   bool has_nvram = false;
   bool has_tpm = false;
+  std::optional<std::string> nvram_blob_uuid;
+  std::optional<std::string> tpm_blob_uuid;
   bool has_run_since = true;
   std::int64_t copied_bytes = 0;
   std::int64_t total_bytes = 0;
@@ -122,6 +124,7 @@ struct NamedSnapshotView {
   std::int64_t base_size = 0;
   bool is_scheduled = false;
   bool is_in_series = false;
+  bool is_replicated = true;
 
   bool IsRestorable() const { return state == SnapshotState::kCreated && !error_message; }
   bool IsUnnamed() const { return name.starts_with(kUnnamedPrefix); }
@@ -134,7 +137,8 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
   field("instance_uuid", view.instance_uuid,
         {.about = "The UUID that the instance had at the time"});
   field("state", view.state, {});
-  field("error_message", view.error_message, {});
+  field("error_message", view.error_message,
+        {.about = "Why it has failed, or cannot be restored now"});
   field("created_at", view.created_at, {.about = "In seconds since the epoch"});
   field("size", view.size, {.about = "The bytes of its own files"});
   field("base_size", view.base_size,
@@ -143,9 +147,13 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
   field("scheduled", view.is_scheduled, {.about = "Whether a schedule has taken it"});
   field("in_series", view.is_in_series,
         {.about = "Whether later snapshots of the schedule will displace it"});
+  field("replicated", view.is_replicated,
+        {.about = "Whether it has as many replicas as the cluster can give it"});
   field("disks", view.disks, {.about = "Empty until it is created"});
   field("has_nvram", view.has_nvram, {.about = "Whether it has the UEFI variables"});
   field("has_tpm", view.has_tpm, {});
+  field("nvram_blob_uuid", view.nvram_blob_uuid, {.omitted_if_unset = true});
+  field("tpm_blob_uuid", view.tpm_blob_uuid, {.omitted_if_unset = true});
   field("has_run_since", view.has_run_since,
         {.about = "False if the instance was powered off and has not run since"});
   field("copied_bytes", view.copied_bytes, {.about = "The bytes copied so far"});
@@ -165,10 +173,12 @@ struct InstanceUndo {
   static constexpr std::string_view kExample = R"({"dry_run": false})";
   using DryRunAnswer = ChangeView;
 
+  bool purge = false;
   bool dry_run = false;
 };
 
 void ListApiFields(InstanceUndo& request, auto field) {
+  field("purge", request.purge, kPurgeOfReplacement);
   field("dry_run", request.dry_run,
         {.about = "Validate the request without changing anything. The response is a Change"});
 }
@@ -198,11 +208,13 @@ struct InstanceRestore : RestoreOverrides {
   using DryRunAnswer = ChangeView;
 
   std::string snapshot;
+  bool purge = false;
   bool dry_run = false;
 };
 
 void ListApiFields(InstanceRestore& request, auto field) {
   field("snapshot", request.snapshot, {.about = "The snapshot's name", .required = true});
+  field("purge", request.purge, kPurgeOfReplacement);
   ListApiFields(static_cast<RestoreOverrides&>(request), field);
   field("dry_run", request.dry_run,
         {.about = "Validate the request without changing anything. The response is a Change"});
@@ -214,6 +226,7 @@ struct SnapshotRestore : RestoreOverrides {
   using DryRunAnswer = ChangeView;
 
   bool replace = false;
+  bool purge = false;
   std::optional<std::string> name;
   bool stopped = false;
   bool dry_run = false;
@@ -221,6 +234,7 @@ struct SnapshotRestore : RestoreOverrides {
 
 void ListApiFields(SnapshotRestore& request, auto field) {
   field("replace", request.replace, {.about = "Allow the restore if the instance exists"});
+  field("purge", request.purge, kPurgeOfReplacement);
   field("name", request.name, {.about = "A new name for an instance that was deleted"});
   field("stopped", request.stopped, {.about = "Leave the instance powered off"});
   ListApiFields(static_cast<RestoreOverrides&>(request), field);

@@ -110,6 +110,8 @@ struct SsoLoginView {
   std::string email = {};
   std::int64_t expires_in = 0;
   std::vector<MembershipView> namespaces = {};
+  std::optional<std::int64_t> auth_age = {};
+  std::optional<std::string> logout_url = {};
 };
 
 void ListApiFields(SsoLoginView& view, auto field) {
@@ -117,6 +119,11 @@ void ListApiFields(SsoLoginView& view, auto field) {
   field("expires_in", view.expires_in,
         {.about = "In seconds; a token ends sooner if its invitation does"});
   field("namespaces", view.namespaces, {});
+  field("auth_age", view.auth_age,
+        {.about = "Seconds since she last authenticated at the provider; null if it sends no "
+                  "auth_time"});
+  field("logout_url", view.logout_url,
+        {.about = "Ends her session at the provider; null if that has no end_session_endpoint"});
 }
 
 struct UserRemovalView : KeyGrantsView {

@@ -47,7 +47,11 @@ export function bootOf(instance, fetched, notices) {
 const hasIgnoredPassword = ({ has_agent: hasAgent, login, agent_state: agent }) =>
   hasAgent && login?.boot === "complete" && !login.from_agent && !agent.startsWith("ready");
 
-const isSsh = (port) => port === 22 || port === "22/tcp";
+function isSsh(entry) {
+  const [range, protocol] = String(entry).split("/");
+  const [first, last = first] = range.split("-").map(Number);
+  return first <= 22 && last >= 22 && protocol !== "udp";
+}
 
 export function accessTo(instance, tools) {
   if (!["starting", "running", "paused", "off"].includes(instance.status)) return null;

@@ -8,7 +8,8 @@ import { session } from "./session.js";
 const BASE = new URL("..", import.meta.url).href.replace(/\/$/, "");
 const PERIOD = 1500; // milliseconds between an answer and the next question
 const DEADLINE = 30000;
-const NOT_MODIFIED = 304;
+const [RETRY_PAUSE, PATIENCE] = [500, 6 * 3600000];
+const [NOT_MODIFIED, TOO_EARLY] = [304, 406];
 const STALE = "110"; // the code of that warning
 const FILE_DEADLINE = 300000; // for a piece of an upload by a slow line
 const NOTE_LASTS = 10000;
@@ -32,9 +33,9 @@ export const reports = {
   set onNote(handler) { noted = handler; },
 };
 
-export async function logIn(namespace, key) {
+export async function logIn(namespace, key, logoutUrl) {
   const answer = await send("POST", "/auth", { namespace, key, session: true }, {});
-  session.begin(namespace, await read(answer, "json", "GET"), nodeTime());
+  session.begin(namespace, await read(answer, "json", "GET"), nodeTime(), logoutUrl);
   lists.clear();
 }
 
@@ -102,6 +103,19 @@ export async function download(path, progress, signal) {
 }
 
 export const sleep = (milliseconds) => new Promise((resolve) => { setTimeout(resolve, milliseconds); });
+
+/** Repeats `request` while the node `isBusy` with what must come first, such as the fetch of an image. Calls `onWait` with its reason. */
+export async function whenReady(request, signal, onWait = () => {}, isBusy = ({ status }) => status === TOO_EARLY) {
+  for (const end = Date.now() + PATIENCE; ; await sleep(RETRY_PAUSE)) {
+    signal.throwIfAborted();
+    try {
+      return await request();
+    } catch (error) {
+      if (!isBusy(error) || Date.now() > end) throw error;
+      onWait(error.message);
+    }
+  }
+}
 
 /** Makes the dry run of a POST. Returns its answer as `change`, and its `warnings` as sentences. */
 export async function dryRun(path, body) {

@@ -6,13 +6,14 @@ import { showArtifact } from "./artifacts.js";
 import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
 import { DOTS } from "./controls.js";
-import { closeDialogs, failureText, say } from "./dialog.js";
+import { closeDialogs, say } from "./dialog.js";
 import { button, decoded, h, icon, link, morph } from "./dom.js";
 import { showEvents } from "./events.js";
 import { showGroup, showGroups } from "./groups.js";
 import { showImages } from "./images.js";
 import { showInstance } from "./instance.js";
 import { showInstances } from "./instances.js";
+import { showKeptDisks } from "./kept_disks.js";
 import { readInvitation, showLogIn } from "./login.js";
 import { showAccount, showNamespace } from "./namespace.js";
 import { showNamespaces } from "./namespaces.js";
@@ -20,7 +21,7 @@ import { showNetwork, showNetworks } from "./networks.js";
 import { showNode } from "./nodes.js";
 import { logOut, onLogOutElsewhere, session } from "./session.js";
 import { showSnapshots } from "./snapshots.js";
-import { CLI_VIEW, finishLogIn, showCliStart, takeReply } from "./sso.js";
+import { CLI_VIEW, finishLogIn, showCliStart, STILL_AT_PROVIDER, takeReply } from "./sso.js";
 
 const PERSON = "M11 4.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM2.5 14.5a5.5 5 0 0 1 11 0z";
 const PEOPLE = "M8.5 5a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0zM1.5 14a4.5 4.5 0 0 1 9 0z" +
@@ -35,6 +36,8 @@ const VIEWS = {
     icon: "M1.5 1.5h5.5v5.5H1.5zM9 1.5h5.5v5.5H9zM1.5 9h5.5v5.5H1.5zM9 9h5.5v5.5H9z" },
   snapshots: { title: "Snapshots", show: showSnapshots,
     icon: "M1.5 4.5h3l1-2h5l1 2h3v9h-13zM10.5 8.8a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0z" },
+  deleted: { title: "Deleted", show: showKeptDisks, isMinor: true,
+    icon: "M2 4h12M6 4V1.5h4V4M3.5 4l.7 10.5h7.6L12.5 4" },
   images: { title: "Images", show: showImages, one: showArtifact,
     icon: "M8 1.5 14.5 5 8 8.5 1.5 5zM1.5 8 8 11.5 14.5 8M1.5 11 8 14.5l6.5-3.5" },
   networks: { title: "Networks", show: showNetworks, one: showNetwork, isMinor: true,
@@ -90,20 +93,15 @@ function route() {
   if (isOtherTab) place.querySelector(".tabs [aria-current]")?.focus();
   return null;
 
-  /** Does `what`, and says `done`, or why it failed. */
+  /** Does `what`, and says `done`. */
   async function act(what, done) {
-    try {
-      await what();
-      changed(done);
-    } catch (error) {
-      say(failureText(error), true);
-      tools.live.refresh();
-    }
+    await what().finally(() => tools.live.refresh());
+    say(done);
   }
 
   /** Says what has changed, and shows it. */
-  function changed(text) {
-    say(text);
+  function changed(text, control) {
+    say(text, false, control);
     tools.live.refresh();
   }
 
@@ -127,6 +125,7 @@ function route() {
 function leaveView(isSameUser) {
   live?.end();
   closeDialogs(isSameUser);
+  document.querySelector("#said p:has(button)")?.remove();
   // A warning about a new object must outlast the step to its view. Its source is a path, and it expires by itself.
   for (const source of notes.keys()) if (typeof source !== "string" || !session.open) notes.delete(source);
   note();
@@ -139,10 +138,14 @@ function frame(current) {
   morph(nav, h("ul", null, views.map((one) => h("li", { class: one[1].isMinor && "minor" }, entry(one))),
     h("li", { class: "overflow" }, h("details", { class: "menu" }, h("summary", { "aria-label": "More views" }, icon(DOTS), "More"),
       h("div", null, views.filter(([, { isMinor }]) => isMinor).map(entry))))));
-  morph(who, h("span", null, session.namespace, !session.mayChange && " (read-only)"), button("Log out", () => {
-    logOut();
-    route();
-  }, { class: "quiet" }));
+  morph(who, h("span", null, session.namespace, !session.mayChange && " (read-only)"), button("Log out", leave, { class: "quiet" }));
+}
+
+function leave() {
+  const { isPerson, logoutUrl } = session;
+  logOut();
+  askToLogIn({ why: isPerson && !logoutUrl ? STILL_AT_PROVIDER : "" });
+  if (logoutUrl) location.assign(logoutUrl);
 }
 
 function askToLogIn(options) {

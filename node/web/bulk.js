@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // This module applies one change to several objects, and shows the result for each.
 
-import { Live } from "./api.js";
+import { getAll, Live } from "./api.js";
 import { failureText, inform } from "./dialog.js";
 import { badge, h, morph, table } from "./dom.js";
 import { fullName } from "./list.js";
@@ -32,7 +32,9 @@ export function forEach(items, change, { parallel = 1, describe } = {}) {
     await Promise.all(Array.from({ length: parallel }, work));
     if (doneOnes().length === items.length) return;
     const failed = results.filter(({ error }) => error);
-    if (items.length === 1 && failed.length > 0) throw failed[0].error;
+    // If one field of the form is wrong for all, its error belongs at that field.
+    const isCommon = ({ error }) => error.field && error.message === failed[0].error.message;
+    if (failed.length === items.length && (items.length === 1 || failed.every(isCommon))) throw failed[0].error;
     const names = doneOnes().map(({ item }) => fullName(item)).join(", ");
     const failures = failed.filter(({ error }) => error.name !== "AbortError").slice(0, 3)
       .map(({ item, error }) => ` ${fullName(item)}: ${failureText(error).replace(/\.$/, "")}.`).join("");
@@ -43,10 +45,12 @@ export function forEach(items, change, { parallel = 1, describe } = {}) {
   }
 }
 
-// A result may also have its own `word`, a reason `why` it was skipped, and the present `state` of its object.
+// A result may also have its own `word`, a reason `why` it was skipped, the present `state` of its object, and a word for
+// work that is `pending` there.
 const failureOf = ({ error, state }) => (error ? failureText(error) : state?.error_message);
 function wordFor(result) {
   if (failureOf(result)) return result.error?.isUncertain ? "unknown" : "failed";
+  if (result.isDone && result.pending) return result.pending;
   return result.word ?? (result.isDone ? "done" : "skipped");
 }
 
@@ -69,17 +73,25 @@ function resultTable(results) {
 
 /**
  * Shows the `results` of forEach(). Work that goes on can still fail, so the table follows it: `look` returns objects with
- * a state, and `isOf(object, result)` says which one belongs to a result.
+ * a state, and `isOf(object, result)` says which one belongs to a result. `pendingIn(object)` returns a word if the work
+ * is not finished. `more` are further buttons.
  */
-export async function showResults(title, results, { look, isOf } = {}) {
+export async function showResults(title, results, { look, isOf, pendingIn } = {}, more = null) {
   const [live, heading, place] = [new Live(), h("span"), h("div")];
   const draw = (objects) => {
-    const present = results.map((result) => ({ ...result, state: objects.find((one) => isOf(one, result)) }));
+    const present = results.map((result) => {
+      const state = objects?.find((one) => isOf(one, result));
+      return { ...result, state, pending: look && (objects ? state && pendingIn(state) : "requested") };
+    });
     morph(heading, `${title}: ${summaryOf(present)}`);
     morph(place, resultTable(present));
   };
-  draw([]);
+  draw(null);
   if (look) live.watch(look, draw);
-  await inform(heading, place);
+  await inform(heading, place, more);
   live.end();
 }
+
+/** Makes showResults() follow the instances, or those that have replaced them. */
+export const INSTANCE_STATES = { look: () => getAll("/instances"), isOf: ({ uuid }, { item, made }) => uuid === (made?.uuid ?? item.uuid),
+  pendingIn: ({ status }) => ["starting", "deleting"].includes(status) && status };

@@ -5,6 +5,7 @@ import { get, getAll } from "./api.js";
 import { age, badge, facts, h, link, loading, morph, plural, table } from "./dom.js";
 import { eventList } from "./events.js";
 import { limitsOf } from "./limits.js";
+import { fullName } from "./list.js";
 import { capacityOf, listNodes, stateOf, STATUS_PERIOD } from "./nodes.js";
 import { session } from "./session.js";
 
@@ -12,7 +13,7 @@ export function showCluster(place, tools) {
   const { live } = tools;
   const [problems, nodes, events] = [h("section", { class: "status", "aria-label": "Status" }, loading()), h("div"), h("div")];
   const devices = h("div");
-  live.watch(() => get("/devices"), (found) => morph(devices, found.length > 0 && deviceList(found)), () => {}, STATUS_PERIOD);
+  live.watch(lookAtDevices, (found) => morph(devices, found.length > 0 && deviceList(found)), () => {}, STATUS_PERIOD);
   morph(place, problems, nodes, devices, h("section", { class: "card" }, h("h2", null, "Latest events"), events));
   const showFigures = session.isAdmin && showNodes(nodes, tools);
   live.watch(() => get("/status"), (status) => {
@@ -22,12 +23,18 @@ export function showCluster(place, tools) {
   live.watch(() => getAll("/events?limit=8"), (found) => morph(events, eventList(found, true)), () => {}, STATUS_PERIOD);
 }
 
+async function lookAtDevices() {
+  const devices = await get("/devices");
+  const instances = devices.some((one) => one.instance_uuid) ? await getAll("/instances") : [];
+  return devices.map((one) => ({ ...one, user: instances.find(({ uuid }) => uuid === one.instance_uuid) }));
+}
+
 function deviceList(devices) {
   return h("section", { class: "card" }, h("h2", null, "PCI devices"), table("PCI devices", [
     ["Device", (one) => [h("code", null, one.model), " ", one.name]],
     ["Node", (one) => one.node],
     ["State", (one) => [badge(one.state), one.problem && h("span", { class: "why" }, one.problem)]],
-    ["Instance", (one) => one.instance_uuid && link(one.instance_uuid.slice(0, 8), "instances", one.instance_uuid)],
+    ["Instance", (one) => one.user && link(fullName(one.user), "instances", one.user.uuid)],
   ], devices, (one) => `${one.node} ${one.slots[0]} ${one.state}`));
 }
 

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // These controls change something, so a read-only key gets none of them.
 
+import { failureText, say } from "./dialog.js";
 import { button, h, icon } from "./dom.js";
+import { ApiError } from "./errors.js";
 import { session } from "./session.js";
 
 export const DOTS = "M3 8h.01M8 8h.01M13 8h.01";
 
 const isSecondClick = ({ detail }) => detail === 2;
 
-/** Returns a button that changes something, or false for a read-only key. */
-export const action = (text, onclick, props) =>
-  session.mayChange && button(text, (event) => isSecondClick(event) || onclick(event), { key: text, ...props });
+function report(error) {
+  if (!(error instanceof ApiError)) throw error;
+  say(failureText(error), true);
+}
+
+/** Returns a button that changes something, or false for a read-only key. It reports a request of `onclick` that fails. */
+export const action = (text, onclick, props) => session.mayChange &&
+  button(text, (event) => isSecondClick(event) || Promise.resolve(onclick(event)).catch(report), { key: text, ...props });
 
 /** Returns a button that opens a menu of rare and dangerous `items`. With `about`, it is a small button for that row of a list. */
 export function menu(items, about) {

@@ -10,7 +10,7 @@ import { exactNameOf, imageTiles } from "./image_tiles.js";
 import { leftOf, leftInWords } from "./limits.js";
 import { fullName } from "./list.js";
 import { checkFields, checkRoom, chosenCheck } from "./members.js";
-import { FLOATING } from "./networks.js";
+import { usableNetworks } from "./networks.js";
 import { keepSshKey, lastSshKey, session } from "./session.js";
 import { readSize, sizeField } from "./sizes.js";
 
@@ -52,10 +52,7 @@ export function createGroup(tools) {
 
 async function create({ say, live, go }, form, send) {
   const lists = [getAll("/networks"), getAll("/instances"), get("/images?all=true"), get("/auth/namespaces"), get("/devices")];
-  const [networks, instances, images, all, devices] = await Promise.all(lists.map((list) => list.catch((error) => {
-    say(error.message, true);
-    return [];
-  })));
+  const [networks, instances, images, all, devices] = await Promise.all(lists);
   const spaces = all.filter((one) => one.name === session.namespace || session.governs(one));
   const found = { networks, instances, images, devices, spaces, space: await spaceOf(session.namespace) };
   let made = null;
@@ -77,8 +74,7 @@ const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ l
 
 /** The networks of a namespace. The first one is chosen. If there is none, the node makes the network "default". */
 function networkOptions(networks, namespace) {
-  const own = networks.filter((one) => one.namespace === namespace && one.state === "created" && one.uuid !== FLOATING)
-    .sort((one, other) => (other.name === "default") - (one.name === "default"));
+  const own = usableNetworks(networks, namespace).sort((one, other) => (other.name === "default") - (one.name === "default"));
   const option = (one) => h("option", { value: one.uuid }, `${one.name} (${one.bridge ? "LAN, " : ""}${one.netblock})`);
   // A guest joins the LAN only by choice.
   const [meshes, lans] = [own.filter((one) => !one.bridge), own.filter((one) => one.bridge)];
@@ -133,20 +129,28 @@ export function fieldsFor({ more, image, keyHint }, { images, space, networks = 
   ];
 }
 
+/** Shows `fields` only while the `box` is ticked. */
+function tickWith(box, fields) {
+  const place = h("div", { hidden: true }, fields);
+  box.addEventListener("change", ({ target }) => { place.hidden = !target.checked; });
+  return [box, place];
+}
+
+const templateField = (label, name, flag) => field(label, name, { autocomplete: "off", autocapitalize: "none", placeholder: "new" },
+  `For an imported guest: the name that its file got from sf image add ${flag}`);
+
 function rareFields(networks) {
   const disks = h("div");
   let count = 0;
-  const floats = tick("Add a floating address, which is reached from outside", "float", false);
-  const floating = h("div", { hidden: true }, floatingFields());
-  floats.addEventListener("change", ({ target }) => { floating.hidden = !target.checked; });
   return h("details", { class: "rare" }, h("summary", null, "More options"),
     disks, h("p", null, button("Add a disk", () => disks.append(diskFields(++count)), { class: "quiet" })),
     h("div", { class: "row" },
       field("Network", "network", { tag: "select", options: networkOptions(networks, session.namespace) }),
       field("Address", "address", { autocomplete: "off", placeholder: "any" })),
-    floats, floating,
+    tickWith(tick("Add a floating address, which is reached from outside", "float", false), floatingFields()),
     field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" }, "A script or a cloud-config"),
-    tick("Windows guest: use secure boot, a TPM, and devices that need no extra drivers", "windows", false),
+    tickWith(tick("Windows guest: use secure boot, a TPM, and devices that need no extra drivers", "windows", false),
+      [templateField("State of the TPM", "tpm_template", "--tpm"), templateField("UEFI variables", "nvram_template", "--nvram")]),
     tick("Leave out the agent, which runs commands and sets new passwords", "no_agent", false));
 }
 
@@ -163,6 +167,7 @@ export function bodyOf(elements, image = elements.image.value) {
   const diskOf = (base, size) => ({ base: base.trim() || null, size: readSize(size), type: "disk", bus: null });
   const disk = [...elements.name.form.querySelectorAll(".disk")]
     .map((row) => row.querySelectorAll("input")).map(([source, size]) => diskOf(source.value, size));
+  const template = (name) => (elements.windows.checked && value(name).replace(/^(?=[^:]+$)/, "label:")) || undefined;
   const base = image || value("url");
   if (!base && !value("size")) throw wrongField("url", "Enter the URL of an image, or the size of a blank disk.");
   // The node sizes a first disk that is only an image.
@@ -175,7 +180,7 @@ export function bodyOf(elements, image = elements.image.value) {
     namespace: elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
     devices: elements.device?.value ? [elements.device.value] : [], windows: elements.windows.checked,
-    agent: elements.no_agent.checked ? false : null,
+    tpm_template: template("tpm_template"), nvram_template: template("nvram_template"), agent: elements.no_agent.checked ? false : null,
     user_data: value("user_data") ? base64(elements.user_data.value) : null,
   };
 }

@@ -2,23 +2,21 @@
 // An administrator or a teacher fills in the create form once, and each selected namespace gets that instance.
 
 import { call, get, getAll, path } from "./api.js";
-import { forEach, showResults } from "./bulk.js";
+import { forEach, INSTANCE_STATES, showResults } from "./bulk.js";
 import { bodyOf, fieldsFor } from "./create.js";
 import { ask } from "./dialog.js";
 import { h, tick } from "./dom.js";
 import { exactNameOf } from "./image_tiles.js";
 import { leftOf } from "./limits.js";
 import { named } from "./list.js";
-import { INSTANCE_STATES } from "./power.js";
 import { audience, isShared, mayShare } from "./sharing.js";
 
 const KEY_HINT = "Authorized on all these instances. No password is set: owners get one with New password";
 
 const canBeShared = (image) => image && mayShare(image) && !isShared(image) && image.kind !== "short_name";
 
-export async function createForEach(spaces, { live, say }) {
-  const images = await get("/images?all=true").catch((error) => { say(error.message, true); });
-  if (!images) return;
+export async function createForEach(spaces, { live }) {
+  const images = await get("/images?all=true");
   const sharing = tick(`Share this image with ${audience()}, so that they can create more instances from it`, "share");
   const fields = h("div", { onchange: offerSharing }, fieldsFor({ keyHint: KEY_HINT }, { images, space: largestQuota(spaces) }));
   const chosenImage = () => images.find(({ name }) => name === fields.querySelector("[name=image]:checked").value);

@@ -2,25 +2,24 @@
 // Asks when an instance is to be deleted.
 
 import { call, nodeTime, path } from "./api.js";
-import { field, h, time } from "./dom.js";
+import { h, time } from "./dom.js";
 import { asShown, askEdit } from "./edits.js";
 import { wrongField } from "./errors.js";
 import { fullName } from "./list.js";
 import { countdown } from "./live_time.js";
+import { HOUR, readSeconds, timeField } from "./sizes.js";
 
-const HOUR = 3600;
 const SOONEST = 60; // seconds
 
 export async function askDeadline(instance, { changed }) {
   const [{ uuid, delete_at: deadline }, name] = [instance, fullName(instance)];
-  const hoursLeft = deadline && Math.max(0.01, Math.round(100 * (deadline - nodeTime()) / HOUR) / 100);
   let result = null;
   const done = await askEdit(`Delete ${name} later`, [
     deadline && h("p", null, "It will be deleted ", countdown(deadline), ", at ", time(deadline), "."),
-    field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never", value: hoursLeft },
+    timeField("Hours from now", "hours", HOUR, { autofocus: true, seconds: deadline && deadline - nodeTime() },
       "Leave this empty to keep the instance"),
   ], "Save", async ({ elements: { hours } }) => {
-    const seconds = hours.value === "" ? null : Math.round(hours.value * HOUR);
+    const seconds = readSeconds(hours);
     if (seconds !== null && seconds < SOONEST) throw wrongField(hours, "Enter at least a minute. To delete it now, use Delete.");
     result = await call("POST", path("instances", uuid, "deleteafter"), { delete_after: seconds, expect: asShown(instance, "delete_at") });
   });

@@ -164,12 +164,12 @@ export function confirm(verb, object, what, act) {
 const TOGETHER = 500; // Messages within this many milliseconds belong to one action.
 let [hush, lastSaid] = [0, 0];
 
-/** Something has happened: read out, and shown for a while. A failure stays longer. */
-export function say(text, isFailure = false) {
+/** Something has happened: read out, and shown for a while. A failure stays longer, and a `control` as long as its view. */
+export function say(text, isFailure = false, control = null) {
   const said = document.getElementById("said");
   if (Date.now() - lastSaid > TOGETHER) said.replaceChildren();
   lastSaid = Date.now();
-  said.append(h("p", { class: isFailure && "failure" }, text));
+  said.append(h("p", { class: isFailure && "failure" }, text, control));
   clearTimeout(hush);
-  hush = setTimeout(() => said.replaceChildren(), isFailure ? 20000 : 6000);
+  if (!control) hush = setTimeout(() => said.replaceChildren(), isFailure ? 20000 : 6000);
 }

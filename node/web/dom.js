@@ -210,10 +210,13 @@ export function field(label, name, props = {}, hint = null) {
     hint && h("span", { id: `${id}-hint`, class: "hint" }, hint));
 }
 
-export function tick(label, name, checked) {
+export function tick(label, name, checked, required = false) {
   return h("p", { class: "field tick" },
-    h("label", null, h("input", { type: "checkbox", name, checked }), " ", label));
+    h("label", null, h("input", { type: "checkbox", name, checked, required }), " ", label));
 }
+
+/** The form cannot be sent until the user has ticked this. */
+export const requiredTick = (label, name) => tick(label, name, false, true);
 
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 

@@ -7,6 +7,7 @@ import { wrongField } from "./errors.js";
 
 /** Whether the user has changed a control since its form opened. */
 export function isEdited(control) {
+  if ("varies" in control.dataset) return !control.indeterminate;
   if (control.type === "checkbox") return control.checked !== control.defaultChecked;
   if (control.options) return control.selectedIndex !== Math.max(0, [...control.options].findIndex((one) => one.defaultSelected));
   return control.value !== control.defaultValue;

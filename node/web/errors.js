@@ -37,13 +37,15 @@ export const withoutFlags = (message) => message.replace(/ \(sf: [^)]*\)/g, "");
 
 export function withoutAdviceForPrograms(message) {
   const [problem, ...remedies] = withoutFlags(message).split("; ");
-  return [problem, ...remedies.filter((one) => !FOR_PROGRAMS.test(one))].join("; ");
+  // An administrator is also the remedy on the page.
+  const forPeople = remedies.map((one) => one.replace(/(administrator can .*?) with:? sf .*/, "$1"));
+  return [problem, ...forPeople.filter((one) => !FOR_PROGRAMS.test(one))].join("; ");
 }
 
 // These fields of requests have a control of another name.
 const CONTROLS = {
   add: "tags", base: "url", delete_after: "hours", devices: "device", expires_in: "days", image: "url",
-  network_uuid: "network", open_ports: "ports", reach: "destinations",
+  network_uuid: "network", open_ports: "ports", reach: "destinations", stop_after: "hours",
 };
 
 // These words stand for fields whose control is hidden or absent.
@@ -54,7 +56,8 @@ const wordFor = (field) => WORDS.get(lastPartOf(field)) ?? lastPartOf(field).rep
 
 /** Returns the visible control of `form` for a `field` of a request, such as instance.disk[1].size. */
 function controlFor(form, field) {
-  const name = lastPartOf(field);
+  const [name, marked] = [lastPartOf(field), [...form.elements].find((one) => one.dataset.field === field)];
+  if (marked) return marked;
   const disk = Number(/disk\[(\d+)\]\./.exec(field)?.[1]);
   if (disk > 0) return form.querySelectorAll(".disk")[disk - 1]?.querySelector(`[name^=${name === "size" ? "size" : "base"}]`);
   return [Object.hasOwn(CONTROLS, name) && CONTROLS[name], name].map((one) => one && form.elements.namedItem(one))
@@ -63,12 +66,21 @@ function controlFor(form, field) {
 
 const labelOf = (control) => control.labels[0]?.textContent.trim() ?? control.ariaLabel;
 
+/** The API counts seconds. A control with `data-seconds` has a unit of that many, so its range is put into that unit. */
+function rangeInUnit(message, control) {
+  const [, given, least, most] = / is (-?\d+), but must be between (\d+) and (\d+)$/.exec(message)?.map(Number) ?? [];
+  const inUnit = (seconds, round) => round(100 * seconds / control.dataset.seconds) / 100;
+  return most && (given > most ? `Enter at most ${inUnit(most, Math.floor)}.` : `Enter at least ${inUnit(least, Math.ceil)}.`);
+}
+
 /** Returns the `control` of `form` that `problem` is about, if there is one, and a `text` that uses the form's labels. */
 export function explain(problem, form) {
   const { field, message, reason } = problem;
   if (field instanceof HTMLElement) return { control: field, text: message };
   const control = field ? controlFor(form, field) : reason === "name_in_use" && controlFor(form, "name");
   if (!(problem instanceof ApiError)) return { control, text: message };
+  const range = control?.dataset?.seconds && rangeInUnit(message, control);
+  if (range) return { control, text: range };
   const quoted = (one) => (one.type === "checkbox" ? `“${labelOf(one)}”` : labelOf(one));
   const isLed = field && [" ", ":"].some((end) => message.startsWith(field + end));
   const lead = !isLed ? "" : control ? quoted(control) : wordFor(field);

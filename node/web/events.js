@@ -1,37 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happened to an object, by kind and number; the part of other views that tells of theirs, too.
 
-import { get, getAll, path } from "./api.js";
+import { get, path } from "./api.js";
 import { chosenClass, makeClassFilter } from "./classes.js";
-import { field, h, link, loading, morph, table, time } from "./dom.js";
+import { button, field, h, link, loading, morph, table, time } from "./dom.js";
 import { fullName } from "./list.js";
 import { session } from "./session.js";
 
 const TYPES = { audit: "action", mutate: "change", status: "status", usage: "usage", resources: "resources", prune: "cleanup" };
-const LIMITS = [20, 100, 1000];
+const [PAGE, PAGE_OF_OBJECT] = [50, 20]; // events
 
 /** The events of one object, followed. Without an object, all that the user may see. */
 export function eventsOf(live, kind, ref) {
-  const place = h("div", null, loading());
-  const choose = h("form", { class: "filters", onchange: () => live.refresh(), onsubmit: (event) => event.preventDefault() },
-    !ref && makeClassFilter(live, () => live.refresh()).select,
-    !ref && field("Name", "name", { type: "search" }),
-    field("Kind", "type", { tag: "select", options: Object.entries({ "": "all", ...TYPES }).map((type) => option(...type)) }),
-    field("At most", "limit", { tag: "select", options: LIMITS.map((limit) => option(limit, limit)) }));
-  const ask = () => {
-    const query = new URLSearchParams({ limit: choose.elements.limit.value });
-    if (choose.elements.type.value) query.set("event_type", choose.elements.type.value);
-    if (choose.elements.name?.value.trim()) query.set("name", choose.elements.name.value.trim());
-    if (ref) return get(`${path(kind, ref, "events")}?${query}`);
-    const { parent, isOwn } = chosenClass();
-    if (!parent && !isOwn) return getAll(`/events?${query}`);
-    query.set("namespace", parent ?? session.namespace);
-    if (parent) query.set("children", true);
-    return get(`/events?${query}`);
+  const [place, limit] = [h("div", null, loading()), ref ? PAGE_OF_OBJECT : PAGE];
+  let turned = []; // the id of the last event on each newer page
+  const turnTo = (pages) => {
+    turned = pages;
+    live.refresh();
   };
-  live.watch(ask, (events) => morph(place, eventList(events, !ref)),
-    (error) => morph(place, error.status === 403 ? error.message : "The events are no longer available."));
-  return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
+  const filters = h("form", { class: "filters", onchange: () => turnTo([]), onsubmit: (event) => event.preventDefault(),
+    oninput: ({ target }) => target.value || turnTo([]) },
+    !ref && [makeClassFilter(live, () => live.refresh()).select, field("Name", "name", { type: "search" }),
+      field("By", "by", { type: "search", placeholder: "person, key or namespace" }),
+      field("From", "since", { type: "date" }), field("Through", "until", { type: "date" })],
+    field("Kind", "event_type", { tag: "select", options: Object.entries({ "": "all", ...TYPES }).map((type) => option(...type)) }));
+  const ask = async () => {
+    // One more than a page shows whether there are older ones.
+    const query = { ...readFilters(filters.elements), limit: limit + 1, before: turned.at(-1) };
+    if (query.until <= (query.since ?? 0)) return [];
+    return ref ? get(`${path(kind, ref, "events")}?${encoded(query)}`) : search(query);
+  };
+  live.watch(ask, (events) => morph(place, eventList(events.slice(0, limit), !ref), h("p", { class: "further" },
+    turned.length > 0 && button("Newer", () => turnTo(turned.slice(0, -1)), { key: "newer" }), " ",
+    events.length > limit && button("Older", () => turnTo([...turned, events[limit - 1].id]), { key: "older" }))),
+  (error) => morph(place, error.status === 403 ? error.message : "The events are no longer available."));
+  return h("section", { class: "card events" }, ref && h("h2", null, "Events"), filters, place);
+}
+
+/** The days are those of the reader's time zone, as in the list. */
+function readFilters({ name, by, since, until, event_type: type }) {
+  const momentOf = (day, time) => (day?.value ? Math.max(0, Date.parse(`${day.value}T${time}`) / 1000) : undefined);
+  return { name: name?.value.trim(), by: by?.value.trim(), event_type: type.value, since: momentOf(since, "00:00"),
+    until: momentOf(until, "24:00") };
+}
+
+const encoded = (query) => new URLSearchParams(Object.entries(query).filter(([, value]) => value));
+
+/** Searches the chosen class. The column By has one word for several parts of the cluster, and that word works as a filter. */
+async function search(query) {
+  const { parent, isOwn } = chosenClass();
+  const scope = parent ? { namespace: parent, children: true } : isOwn ? { namespace: session.namespace } : { children: session.isParent };
+  const parts = Object.keys(PARTS).filter((part) => PARTS[part] === query.by);
+  const lists = await Promise.all((parts.length > 0 ? parts : [query.by]).map((by) => get(`/events?${encoded({ ...query, ...scope, by })}`)
+    // The name may be that of a namespace that does not exist.
+    .catch((error) => (query.name && [400, 404].includes(error.status) ? [] : Promise.reject(error)))));
+  return lists.flat().sort((one, other) => other.id - one.id);
 }
 
 const option = (value, text) => h("option", { value }, text);

@@ -32,11 +32,11 @@ export function filesOf(tools, instance) {
     error.scrollIntoView({ block: "nearest" });
   };
   let listing = { directory: "", entries: [] };
-  let request = null;
+  let [request, hasTyped] = [null, false];
   tools.live.atEnd(() => request.abort());
   open("~");
   return h("section", { class: "card files", "aria-label": "Files" },
-    h("form", { class: "tools", onsubmit },
+    h("form", { class: "tools", onsubmit, oninput: ({ target }) => { hasTyped ||= target === address; } },
       button(icon(ICONS.up), () => open(joinPath(listing.directory, "..")), { "aria-label": "Parent directory" }),
       address, h("button", null, "Open"), uploadButton, picker),
     h("p", { class: "tools hint" },
@@ -48,19 +48,22 @@ export function filesOf(tools, instance) {
     open(address.value);
   }
 
+  /** Returns whether the directory is shown now. A path that the user has begun to type meanwhile stays. */
   async function open(directory) {
     request?.abort();
     request = new AbortController();
     const { signal } = request;
+    hasTyped = false;
     morph(error);
     morph(list, loading());
     uploadButton.disabled = true;
     const found = await listDirectory(instance, directory, signal).catch((problem) => { if (!signal.aborted) fail(problem); });
-    if (signal.aborted) return;
+    if (signal.aborted) return false;
     listing = found ?? listing;
-    address.value = listing.directory;
+    if (!hasTyped) address.value = listing.directory;
     uploadButton.disabled = !listing.directory;
     draw();
+    return Boolean(found);
   }
 
   function draw() {
@@ -74,6 +77,7 @@ export function filesOf(tools, instance) {
   async function uploadPicked() {
     const files = [...picker.files];
     picker.value = "";
+    if (address.value !== listing.directory && !await open(address.value)) return;
     const problem = await upload(instance, listing.directory, files, tools).catch((thrown) => thrown);
     if (list.isConnected) open(listing.directory);
     if (problem) fail(problem);

@@ -2,13 +2,12 @@
 // This view shows the images that disks can be made from, and the other files that the cluster keeps.
 
 import { call, get, getAll, path } from "./api.js";
-import { progressOf } from "./artifacts.js";
-import { forEach } from "./bulk.js";
+import { askToDelete, progressOf } from "./artifacts.js";
 import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, morph, plural, table, tick, time } from "./dom.js";
-import { firstStep, makeList, nameList, named } from "./list.js";
+import { firstStep, makeList } from "./list.js";
 import { session } from "./session.js";
 import { isShared, sharingAction } from "./sharing.js";
 import { labelBlob } from "./snapshots.js";
@@ -89,12 +88,7 @@ async function fetchImage({ changed }) {
   if (done) changed("Fetching the image");
 }
 
-async function remove(images, { changed, say }) {
-  if (images.length === 0) return say("Cannot delete: none of the selected images is stored in your namespace");
-  const groups = images.filter((one) => !["short_name", "url"].includes(one.kind)).flatMap((one) => one.groups);
-  const done = await confirm("Delete", named(images, "image"),
-    [nameList(images), "Existing instances keep their disks.",
-      groups.length > 0 && ` These groups will be unable to create new members: ${groups.join(", ")}.`],
-    forEach(images, (one) => call("DELETE", path("artifacts", one.artifact_uuid))));
-  return done && changed(`Deleted ${named(images, "image")}`);
+function remove(images, tools) {
+  if (images.length === 0) return tools.say("Cannot delete: none of the selected images is stored in your namespace");
+  return askToDelete(images.map((one) => ({ ...one, uuid: one.artifact_uuid })), tools);
 }

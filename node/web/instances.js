@@ -8,6 +8,7 @@ import { badge, h, link, memory, plural } from "./dom.js";
 import { floatingAddressOf } from "./floating.js";
 import { firstStep, fullName, makeList, namespaceColumn } from "./list.js";
 import { countdown, elapsed } from "./live_time.js";
+import { publishedLines } from "./ports.js";
 import { actionsForSeveral, menuItems, streamLink } from "./power.js";
 import { session } from "./session.js";
 import { tagBadges } from "./tags.js";
@@ -33,6 +34,8 @@ const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floatin
 export const addressLines = ({ interfaces }) => interfaces.map((nic) =>
   [floatingAddressOf(nic), [nic.ipv4, nic.ipv6].filter(Boolean).map((address) => h("span", { class: "line figure" }, address))]);
 
+const publishedOf = ({ interfaces, group_ports: ofGroup = [] }) => [...interfaces.flatMap((nic) => nic.published), ...ofGroup];
+
 const ageOf = ({ created_at: since, created_by: creator }) =>
   since && h("span", { class: "figure" }, elapsed(since, creator && `Created by ${creator}`));
 
@@ -43,10 +46,11 @@ export function listInstances(place, tools, empty, { isOfOneNamespace = false } 
     ["State", (one) => [badge(one.status === "running" && one.login?.boot === "panicked" ? "panicked" : one.status),
       one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message),
       one.login?.error && h("span", { class: "why", title: one.login.error }, "cloud-init failed"),
+      one.restart && h("span", { class: "line none" }, one.restart.state === "failed" ? "a resize or move failed" : "resizing or moving"),
       one.stop_at && h("span", { class: "line none" }, "stops ", countdown(one.stop_at)),
       one.delete_at && h("span", { class: "line none" }, "deleted ", countdown(one.delete_at))], (one) => one.status],
     ...isOfOneNamespace ? [] : namespaceColumn(),
-    ["Addresses", addressLines, (one) => addressesOf(one).join(" ")],
+    ["Addresses", (one) => [addressLines(one), publishedLines(publishedOf(one))], (one) => addressesOf(one).join(" ")],
     ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec), { isMinor: true }],
     ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`, { isMinor: true }],
     ["Age", ageOf, (one) => one.created_at && Math.round(one.created_at), { isMeasured: true }],

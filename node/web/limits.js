@@ -3,7 +3,7 @@
 
 import { call, path } from "./api.js";
 import { forEach, showResults } from "./bulk.js";
-import { field, h, memory, plural, share } from "./dom.js";
+import { field, h, memory, plural, share, tick } from "./dom.js";
 import { asShown, askEdit, isEdited } from "./edits.js";
 import { wrongField } from "./errors.js";
 import { nameList, named } from "./list.js";
@@ -35,6 +35,10 @@ export function limitsOf(space) {
   return meters.length > 0 && h("div", { class: "shares" }, meters);
 }
 
+/** Describes the default disk quota, if `space` has it. */
+export const defaultQuotaOf = ({ default_disk_quota: gb, parent }) =>
+  gb !== undefined && `${gb} GB, half of the cluster${parent ? `, shared with ${parent} and its children` : ""}`;
+
 /** Returns the use of the main resources that have no limit, and so no meter. */
 export function unlimitedUseOf({ limits, used }) {
   const names = ["cpus", "memory", "disk"].filter((name) => used && !(name in limits));
@@ -55,14 +59,6 @@ export function leftInWords(space, of = "quota") {
   return amounts.length > 0 && `Remaining ${of}: ${amounts.join(", ")}`;
 }
 
-/** Throws unless the quota of `space` has room for `more`. `controls` has the names of controls that differ from their resource. */
-export function checkQuota(space, more, controls) {
-  for (const [name, left] of Object.entries(leftOf(space))) {
-    const { say } = LIMITED[name];
-    if (more[name] > left) throw wrongField(controls[name] ?? name, `Quota exceeded: ${say(more[name])} more needed, ${say(left)} left.`);
-  }
-}
-
 /** Throws unless the budget of `parent` has room for `count` new children with these `limits`, so that no class is half invited. */
 export function checkBudget(parent, limits, count) {
   for (const [name, left] of Object.entries(leftOf(asQuota(parent)))) {
@@ -76,17 +72,18 @@ export function checkBudget(parent, limits, count) {
  * The fields of the resources with these `names`. A child must have a limit for each resource in the `budget`.
  * A limit of null differs among several namespaces.
  */
-function fieldsOf(names, limits, budget = {}) {
+function fieldsOf(names, limits, budget = {}, placeholders = {}) {
   return h("div", { class: "row thirds" }, names.map((name) => {
     const { label, unit, unset = "no limit" } = LIMITED[name];
     const props = { value: limits[name], required: name in budget,
-      placeholder: limits[name] === null ? "varies" : !(name in budget) && unset };
+      placeholder: limits[name] === null ? "varies" : !(name in budget) && (placeholders[name] ?? unset) };
     return unit ? sizeField(label, name, unit, props) : field(label, name, { type: "number", min: 0, ...props });
   }));
 }
 
 /** The fields of a quota, with these `limits`. Only administrators give devices. */
-export const limitFields = (limits, budget) => fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget);
+export const limitFields = (limits, budget, hasDefault) =>
+  fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget, hasDefault ? { disk: "half of the cluster" } : {});
 
 /** Returns the quota or the budget in the `elements` of a form, as far as their controls are `isWanted`. */
 export function readLimits(elements, isWanted = () => true) {
@@ -99,11 +96,21 @@ export function readLimits(elements, isWanted = () => true) {
 function sendChanges(space, route, elements) {
   const changes = readLimits(elements, isEdited);
   const expect = asShown(space[route] ?? {}, ...Object.keys(changes));
-  return call("PUT", path("auth", "namespaces", space.name, route), { ...changes, expect });
+  const nested = elements.nested && isEdited(elements.nested) ? elements.nested.checked : undefined;
+  return call("PUT", path("auth", "namespaces", space.name, route), { ...changes, nested_virtualization: nested, expect });
 }
 
 const limitsInWords = (limits) => Object.entries(limits).map(([name, amount]) =>
   (amount === null ? `${LIMITED[name].label}: ${LIMITED[name].unset ?? "no limit"}` : LIMITED[name].say(amount))).join(", ");
+
+/** If the `spaces` differ, the box is neither checked nor unchecked until the user clicks it. */
+function nestedField(spaces) {
+  const allowed = new Set(spaces.map((one) => one.nested_virtualization));
+  const element = tick("Allow nested virtualization", "nested", !allowed.has(false));
+  const box = element.querySelector("input");
+  box.indeterminate = box.toggleAttribute("data-varies", allowed.size > 1);
+  return element;
+}
 
 /** Asks for changes to the quota of each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
@@ -114,7 +121,7 @@ export async function askLimits(spaces, { changed }) {
     { describe: ({ elements }) => limitsInWords(readLimits(elements, isEdited)) });
   const done = await askEdit(`Quota of ${named(spaces, "namespace")}`, [
     h("p", null, nameList(spaces), "Only the limits that you change are set. Lowering a quota does not delete anything."),
-    limitFields(common)], "Save", run);
+    limitFields(common, {}, spaces.every(defaultQuotaOf)), session.isAdmin && nestedField(spaces)], "Save", run);
   if (done && new Set(run.results.map(({ got }) => got)).size > 1) showResults("Quota", run.results);
   if (done) changed(`Updated the quota of ${named(spaces, "namespace")}`);
 }

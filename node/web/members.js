@@ -5,7 +5,6 @@ import { call } from "./api.js";
 import { field, h } from "./dom.js";
 
 const [NOT_READY, NO_ROOM] = [406, 507];
-const SPARE_DISK = 8; // GB that a first disk has besides its image
 const CHECKS = { created: "it is running", tcp: "it responds on a port", agent: "its agent reports that it has booted" };
 
 export const checkInWords = (ready) => CHECKS[ready] ?? `it responds on port ${ready.split("/")[1]}`;
@@ -35,8 +34,8 @@ export async function checkRoom(request, uuid) {
     .then(() => null, (error) => error);
   let refusal = await refusalOf(request.instance);
   if (refusal?.status === NOT_READY) {
-    // The image is being fetched, so blank disks stand in for it.
-    const disks = [...request.instance.image ? [{ size: SPARE_DISK }] : [], ...request.instance.disk];
+    // The image is being fetched, so the smallest blank disk stands in for it.
+    const disks = [...request.instance.image ? [{}] : [], ...request.instance.disk];
     refusal = await refusalOf({ ...request.instance, image: null, disk: disks.map(({ size }) => ({ size: size || 1 })) });
   }
   if (refusal?.status === NO_ROOM) throw new Error(`Not enough quota or capacity for all members: ${refusal.message}`);

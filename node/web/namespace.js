@@ -6,10 +6,11 @@ import { chooseClass } from "./classes.js";
 import { menu } from "./controls.js";
 import { button, facts, h, link, morph } from "./dom.js";
 import { listInstances } from "./instances.js";
-import { budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
+import { budgetOf, defaultQuotaOf, limitsOf, unlimitedUseOf } from "./limits.js";
 import { timeSpan } from "./live_time.js";
 import { keysOf } from "./namespace_keys.js";
 import { namespaceActions } from "./namespaces.js";
+import { reachInWords } from "./reach.js";
 import { session } from "./session.js";
 
 /** A user's own namespace is her account. */
@@ -57,8 +58,9 @@ const managerOf = ({ parent }) => parent && parent !== session.namespace && h("p
   ", which sets its quota, and can use and delete everything in it, including consoles, files and keys.");
 
 const quotaOf = (space) => h("section", { class: "card" }, h("h2", null, "Quota"),
-  limitsOf(space) || h("p", { class: "none" }, "No limits are set."),
-  facts([["In use without a limit", unlimitedUseOf(space) || null],
-    ["Instances stop after", space.stop_after && timeSpan(space.stop_after)],
-    ["May reach outside", space.reach && (space.reach.join(", ") || "nothing")], ["Public ports", space.public_ports],
+  limitsOf(space) || (!defaultQuotaOf(space) && h("p", { class: "none" }, "No limits are set.")),
+  facts([["Default disk quota", defaultQuotaOf(space) || null], ["Nested virtualization", space.nested_virtualization ? "allowed" : null],
+    [defaultQuotaOf(space) ? "In use" : "In use without a limit", unlimitedUseOf(space) || null],
+    ["Time limit", space.stop_after ? `instances stop ${timeSpan(space.stop_after)} after each start` : "none"],
+    ["May reach outside", reachInWords(space.reach)], ["Public ports", space.public_ports],
     ["Trusts", space.trust.full.filter((other) => other !== "system").join(", ")]]));

@@ -9,8 +9,8 @@ import { addOrReplace } from "./edits.js";
 import { wrongField } from "./errors.js";
 import { inviteByEmail } from "./invite.js";
 import { isPerson, session } from "./session.js";
+import { DAY, readSeconds, timeField } from "./sizes.js";
 
-const DAY = 86400; // A day has this many seconds.
 const MIN_KEY_LENGTH = 12;
 
 const isInUse = ({ namespace, name }) => namespace === session.namespace && name === session.keyName;
@@ -55,13 +55,13 @@ async function addKey({ name }, { changed }) {
     field("Name of the key", "key_name", { required: true, autocomplete: "off", autofocus: true }),
     field("Key", "key", { type: "password", required: true, autocomplete: "new-password" }, `At least ${MIN_KEY_LENGTH} characters`),
     tick("It can only read", "read_only", false),
-    field("Days until it expires", "days", { type: "number", min: 1, placeholder: "never" }),
+    timeField("Days until it expires", "days", DAY),
   ], "Add", async ({ elements }) => {
     keyName = elements.key_name.value.trim();
     const key = elements.key.value;
     if ([...key].length < MIN_KEY_LENGTH) throw wrongField("key", `Enter at least ${MIN_KEY_LENGTH} characters.`);
     const request = { key_name: keyName, key, read_only: elements.read_only.checked,
-      expires_in: Number(elements.days.value) * DAY || null };
+      expires_in: readSeconds(elements.days) };
     const loss = "Anyone using the old key will be logged out. If the old key expires, the new one does too.";
     outcome = await addOrReplace({ object: `the key ${keyName}`, loss, field: "key_name" },
       (replace) => call("POST", path("auth", "namespaces", name, "keys"), { ...request, replace }));
@@ -83,9 +83,8 @@ function describeGrants({ keys, trusts, ssh_keys: sshKeys = [], untraced_keys: u
       `These keys of unknown origin may also have been set ${origin}: ${untraced.join(", ")}`));
 }
 
-async function removeKey({ name, keys }, key, { changed, say }) {
-  const grants = await getGrants(name, key).catch((error) => { say(error.message, true); });
-  if (!grants) return;
+async function removeKey({ name, keys }, key, { changed }) {
+  const grants = await getGrants(name, key);
   const consequences = [
     isInUse(key) ? "You are logged in with this key, and will be logged out." : "Anyone using this key will be logged out.",
     keys.length === 1 && ` This is the last key: users cannot log in to ${name} until its manager adds a new one.`,
@@ -103,9 +102,8 @@ async function endSessions({ name }, key, { changed }) {
   if (done) changed(`Ended the sessions of ${key.name}`);
 }
 
-async function removePerson({ name }, key, { changed, say }) {
-  const grants = await getGrants(name, key).catch((error) => { say(error.message, true); });
-  if (!grants) return;
+async function removePerson({ name }, key, { changed }) {
+  const grants = await getGrants(name, key);
   const origin = `by ${key.name}`;
   let removal = {};
   const done = await ask(`Remove ${key.name} from ${name}?`, [

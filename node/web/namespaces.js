@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // The namespaces with their quotas: all of them for an administrator, and her class for a teacher.
 
-import { call, get, getAll, sleep } from "./api.js";
+import { call, get, getAll, path, sleep } from "./api.js";
 import { forEach } from "./bulk.js";
 import { chosenClass } from "./classes.js";
 import { action } from "./controls.js";
 import { createForEach } from "./create_each.js";
-import { ask, confirm } from "./dialog.js";
-import { field, h, link, morph, plural } from "./dom.js";
+import { ask } from "./dialog.js";
+import { field, h, link, morph, plural, requiredTick } from "./dom.js";
+import { asShown, askEdit } from "./edits.js";
 import { wrongField } from "./errors.js";
 import { askNewLinks, invitePeople } from "./invite.js";
 import { askBudget, askLimits, budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
 import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { expiryNotice } from "./namespace_keys.js";
+import { askReach } from "./reach.js";
 import { session } from "./session.js";
+import { HOUR, readSeconds, timeField } from "./sizes.js";
 
 const PERIOD = 5000; // The node reads the usage from the database.
 const ATTEMPTS = 60;
@@ -23,7 +26,7 @@ const shownParent = () => (session.isAdmin ? chosenClass().parent : session.name
 const mayInvite = () => session.managesKeysOf({ parent: session.isParent && session.namespace });
 
 export function showNamespaces(place, tools) {
-  const { live, offer, say } = tools;
+  const { live, offer } = tools;
   const [budget, list] = [h("div"), h("div")];
   let invited = []; // The list selects them as soon as it has them all.
   morph(place, expiryNotice(!mayInvite()), budget, list);
@@ -39,7 +42,8 @@ export function showNamespaces(place, tools) {
       ...session.isAdmin ? [["Parent", (one) => one.parent, (one) => one.parent]] : [],
       ["Instances", (one) => one.instances, (one) => one.instances],
       ["Keys", (one) => one.keys.length, (one) => one.keys.length],
-      ["Usage", (one) => [limitsOf(one), unlimitedUseOf(one), !limitsOf(one) && h("span", { class: "none" }, "no quota")]],
+      ["Usage", (one) => [limitsOf(one), unlimitedUseOf(one),
+        !limitsOf(one) && h("span", { class: "none" }, "default_disk_quota" in one ? "default quota" : "no quota")]],
     ],
     several: actionsForSeveral(tools),
   });
@@ -51,10 +55,7 @@ export function showNamespaces(place, tools) {
   }, undefined, PERIOD);
 
   async function invite() {
-    invited = await invitePeople(shownParent()).catch((error) => {
-      say(error.message, true);
-      return [];
-    });
+    invited = await invitePeople(shownParent());
     live.refresh();
   }
 }
@@ -82,9 +83,25 @@ export function namespaceActions(space, tools) {
     session.managesKeysOf(space) && action("New link", () => askNewLinks([space], tools)),
     session.governs(space) && action("Set quota", () => askLimits([space], tools)),
     session.isAdmin && isTenant && !space.parent && action("Delegate a budget", () => askBudget(space, tools)),
+    // A child has the reach and the time limit of its parent.
+    session.isAdmin && !space.parent && action("Change reach", () => askReach(space,
+      { name: space.name, at: routeOf(space), everything: "everything, including your LAN", note: classNote(space) }, tools)),
+    session.isAdmin && !space.parent && action("Set a time limit", () => askTimeLimit(space, tools)),
     session.governs(space) && session.managesKeysOf(space) && isTenant &&
       action("Delete", () => remove([space], tools), { class: "danger" }),
   ];
+}
+
+const routeOf = ({ name }) => path("auth", "namespaces", name);
+const classNote = ({ budget }) => budget && h("p", null, "This also applies to its class.");
+
+async function askTimeLimit(space, { changed }) {
+  const done = await askEdit(`Time limit of ${space.name}`, [classNote(space),
+    timeField("Hours until an instance stops", "hours", HOUR, { autofocus: true, seconds: space.stop_after },
+      "Counted from each start, and from now for running instances. Leave this empty for no limit")], "Save",
+  ({ elements }) => call("PUT", `${routeOf(space)}/stop-after`,
+    { stop_after: readSeconds(elements.hours), expect: asShown(space, "stop_after") }));
+  if (done) changed(`Updated the time limit of ${space.name}`);
 }
 
 async function create({ changed }) {
@@ -110,18 +127,19 @@ async function removeOne({ name }) {
   throw new Error(`The instances of ${name} are still being deleted. Is their node down? Try again later.`);
 }
 
-async function remove(spaces, { changed, say, go }) {
-  const names = named(spaces, "namespace");
-  const contentOf = async (route) => (await getAll(route)).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
-  const content = await Promise.all(["/instances", "/named-snapshots"].map(contentOf)).catch((error) => { say(error.message, true); });
-  if (!content) return;
-  const [instances, snapshots] = content;
-  const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
-    [nameList(spaces),
-      `This deletes ${plural(instances.length, "instance")} and all disk data, groups, networks, images and keys. `,
-      "This cannot be undone.", snapshotLoss(snapshots)],
-    // A parent can be deleted only after its children.
-    forEach(spaces.toSorted((one, other) => !one.parent - !other.parent), removeOne));
+async function remove(chosen, { changed, go }) {
+  const names = named(chosen, "namespace");
+  const isIn = (spaces, name) => spaces.some((one) => one.name === name);
+  const [all, ...contents] = await Promise.all([get("/auth/namespaces"), getAll("/instances"), getAll("/named-snapshots")]);
+  const children = all.filter(({ name, parent }) => isIn(chosen, parent) && !isIn(chosen, name));
+  // A parent can be deleted only after its children.
+  const spaces = [...chosen, ...children].sort((one, other) => !one.parent - !other.parent);
+  const [instances, snapshots] = contents.map((list) => list.filter(({ namespace }) => isIn(spaces, namespace)));
+  const withClass = children.length > 0 && requiredTick(`Delete the class, too: ${children.map(({ name }) => name).join(", ")}`, "class");
+  const done = await ask(`Delete ${chosen.length > 1 ? names : `namespace ${names}`}?`, [withClass, h("p", null, nameList(chosen),
+    `This deletes ${plural(instances.length, "instance")} and all disk data, groups, networks, images and keys. `,
+    "It also erases the disks that are kept for an undo. This cannot be undone.", snapshotLoss(snapshots))],
+  "Delete", forEach(spaces, removeOne), true);
   if (!done) return;
   changed(`Deleted ${names}`);
   go("namespaces");

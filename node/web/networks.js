@@ -7,16 +7,20 @@ import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
 import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
-import { asShown, askEdit } from "./edits.js";
 import { floatingAddressOf } from "./floating.js";
 import { eventsOf } from "./events.js";
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
-import { reachFields, readReach } from "./reach.js";
+import { publishedLines } from "./ports.js";
+import { askReach, reachFields, reachInWords, readReach } from "./reach.js";
 import { session } from "./session.js";
 
 /** The network of floating addresses: it stays, and no instance is in it. */
-export const FLOATING = "f10a7176-0000-4000-8000-000000000000";
+const FLOATING = "f10a7176-0000-4000-8000-000000000000";
+
+/** Returns the networks that an instance in `namespace` can join. */
+export const usableNetworks = (networks, namespace) =>
+  networks.filter((one) => one.namespace === namespace && one.state === "created" && one.uuid !== FLOATING);
 
 const services = (one) => (one.bridge ? `LAN on ${one.bridge}`
   : ["dhcp", "nat", "dns"].filter((kind) => one[`provide_${kind}`]).map((kind) => kind.toUpperCase()).join(", "));
@@ -55,7 +59,7 @@ async function createNetwork({ changed }) {
       "For example 10.0.0.0/24. Networks are isolated from each other"),
     tick("DHCP assigns addresses to guests", "provide_dhcp", true),
     tick("NAT lets guests reach the outside", "provide_nat", true),
-    tick("DNS resolves guest names", "provide_dns", false),
+    tick("DNS resolves guest names", "provide_dns", true),
     tick("Guests get an IPv6 address, too", "ipv6", false),
     tick("Guests may use any address among themselves", "any_address", false),
     tick("Isolated: guests cannot reach each other", "isolated", false),
@@ -98,10 +102,7 @@ const limitsOfReach = ({ name, reach, reachable }) => [
 ].filter(Boolean).join("; ") || null;
 
 function menuItems(network, tools) {
-  const changeReach = async () => await askEdit(`What ${fullName(network)} may reach`, reachFields(network.reach), "Change",
-    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"),
-      { reach: readReach(elements), expect: asShown(network, "reach") })) &&
-      tools.changed(`Updated the reach of ${fullName(network)}`);
+  const changeReach = () => askReach(network, { name: fullName(network), at: path("networks", network.uuid) }, tools);
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
 }
@@ -121,7 +122,7 @@ export function showNetwork(place, tools, ref) {
     morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
       facts([["Waits for", users(network)], ["Subnet", network.netblock], ["IPv6 subnet", network.netblock6],
         ["Services", services(network) || "none"], ["Router", network.router], ["DNS server", network.dns_server],
-        ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Limited by", limitsOfReach(network)],
+        ["May reach outside", reachInWords(reach)], ["Limited by", limitsOfReach(network)],
         ["Outside address", network.floating_gateway],
         ["Addresses of guests", network.range ? h("span", { class: "line" }, network.range, network.any_address && ", or any from the LAN")
           : network.any_address ? "any" : null],
@@ -136,12 +137,14 @@ export function showNetwork(place, tools, ref) {
 
 function addressesOf(addresses, interfaces, instances) {
   const called = new Map(instances.map((one) => [one.uuid, one.name]));
+  const ofGroups = Map.groupBy(instances.flatMap((one) => one.group_ports ?? []), (port) => port.interface_uuid);
   const others = addresses.filter(({ address }) => !interfaces.some((nic) => nic.ipv4 === address || nic.floating === address));
   const userOf = ({ user: [kind, uuid], comment }) => (comment || link(called.get(uuid) ?? uuid, `${kind}s`, uuid));
   return [
     h("section", { class: "card" }, h("h2", null, "Instances"), table("Instances", [
       ["Instance", (nic) => link(called.get(nic.instance_uuid) ?? nic.instance_uuid, "instances", nic.instance_uuid)],
-      ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
+      ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6),
+        publishedLines([...nic.published, ...ofGroups.get(nic.uuid) ?? []])]],
       ["Floating address", (nic) => floatingAddressOf(nic) ?? "none"],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
     ], interfaces, (nic) => nic.uuid, "No instances on this network.")),
@@ -155,8 +158,13 @@ async function remove(networks, { changed, say, go }) {
   if (networks.length === 0) return say("None of the selected networks can be deleted");
   const names = named(networks, "network");
   const waiting = [];
-  const done = await confirm("Delete", names,
-    [nameList(networks), "A network that is in use is deleted once its last instance is deleted."],
+  const instances = await getAll("/instances");
+  const inUse = networks.map((network) => {
+    const its = instances.filter(({ interfaces }) => interfaces.some((nic) => nic.network_uuid === network.uuid));
+    return its.length > 0 && h("span", { class: "line" }, `${fullName(network)} is used by ${its.map(fullName).join(", ")}.`);
+  });
+  const done = await confirm("Delete", names, [nameList(networks), inUse, inUse.some(Boolean)
+    ? "These instances stay. No other can join, and the network is deleted with the last of them." : "No instance is affected."],
     forEach(networks, async ({ uuid }) => {
     const left = await call("DELETE", path("networks", uuid));
     if (left.state === "delete-wait") waiting.push(`Network ${left.name} will be deleted after ${users(left)}`);

@@ -3,7 +3,8 @@
 
 import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";
-import { h, link, plural, tick } from "./dom.js";
+import { h, link, plural, table, tick } from "./dom.js";
+import { copiedOf, stepOf } from "./resize.js";
 
 const MOST_NAMED = 5;
 
@@ -14,15 +15,19 @@ const some = (items, show) => h("ul", null, items.slice(0, MOST_NAMED).map((one)
 const fullName = ({ namespace, name }) => `${namespace}/${name}`;
 const fileName = ({ name }) => h("code", null, name);
 
-export function whatIsLeft(name, { instances, files }) {
+/** `views` are the node's instances in full, which say how far their moves are. */
+export function whatIsLeft({ instances, files }, views) {
+  const progressOf = ({ uuid }) => {
+    const { restart, node } = views.find((one) => one.uuid === uuid) ?? {};
+    return restart && restart.node !== node ? [stepOf(restart), ` (to ${restart.node})`, copiedOf(restart)] : "Not moving";
+  };
   return h("div", null,
     instances.length + files.length === 0 &&
       h("p", null, "Nothing on this node is still in use. ", h("code", null, "sudo sf-node lost-found"),
         " lists its old disks. To remove the node, run ", h("code", null, "sudo sf-node clear-host --all"), " on it."),
-    instances.length > 0 && [
-      h("p", null, `This node still has ${plural(instances.length, "instance")}. `,
-        h("code", null, `sf node drain ${name}`), " shows how to move one."),
-      some(instances, (one) => link(fullName(one), "instances", one.uuid))],
+    instances.length > 0 && [h("p", null, `This node still has ${plural(instances.length, "instance")}.`),
+      table("Instances", [["Instance", (one) => link(fullName(one), "instances", one.uuid)], ["Move", progressOf]],
+        instances, (one) => one.uuid)],
     files.length > 0 &&
       [h("p", null, "Waiting for an undrained node with enough disk space to " +
         `${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
@@ -34,7 +39,8 @@ export async function askToDelete(name) {
   const { instances, files } = await contentsOf(name);
   const last = files.filter((file) => file.last_copy);
   return ask(`Delete node ${name}?`, [
-    instances.length > 0 && [h("p", null, `This also deletes ${plural(instances.length, "instance")}:`), some(instances, fullName)],
+    instances.length > 0 && [h("p", null, `This also deletes ${plural(instances.length, "instance")}:`), some(instances, fullName),
+      h("p", null, "To keep them, use Recover first.")],
     last.length > 0 && [h("p", null, `This node has the last replica of ${plural(last.length, "file")}. `,
       "To avoid data loss, start and drain it first."),
       some(last, fileName), tick("Accept the loss of these files", "force")],

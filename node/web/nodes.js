@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of nodes in the status, and the view of one node.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
 import { action, menu } from "./controls.js";
 import { badge, bytes, facts, h, link, loading, morph, share } from "./dom.js";
+import { askDrain, askRecovery } from "./evacuation.js";
 import { eventsOf } from "./events.js";
 import { makeList } from "./list.js";
 import { askToDelete, contentsOf, whatIsLeft } from "./node_removal.js";
@@ -41,16 +42,18 @@ export function listNodes(place, tools) {
   });
 }
 
-function actionsFor({ name, drained, state }, { act, changed, say, go }) {
-  const drain = () => act(() => call("POST", path("nodes", name, drained ? "undrain" : "drain")),
-    drained ? `Node ${name} accepts new instances again` : `Node ${name} no longer accepts new instances`);
+function actionsFor({ name, drained, state }, tools) {
+  const { act, changed, go } = tools;
+  const undrain = () => act(() => call("POST", path("nodes", name, "undrain")), `Node ${name} accepts new instances again`);
   const remove = async () => {
-    if (!await askToDelete(name).catch((error) => { say(error.message, true); })) return;
+    if (!await askToDelete(name)) return;
     changed(`Deleted node ${name}`);
     go("cluster");
   };
-  return [action(drained ? "Undrain" : "Drain", drain, { key: "drain" }),
-    ["missing", "stopped"].includes(state) && action("Delete", remove, { class: "danger" })];
+  const isDown = ["missing", "stopped"].includes(state);
+  return [isDown && action("Recover", () => askRecovery(name, tools)),
+    drained ? action("Undrain", undrain) : action("Drain", () => askDrain(name, tools)),
+    isDown && action("Delete", remove, { class: "danger" })];
 }
 
 export function showNode(place, tools, name) {
@@ -59,13 +62,15 @@ export function showNode(place, tools, name) {
   const [top, graphs] = [h("div", null, loading()), h("div")];
   morph(place, top, graphs, eventsOf(live, "nodes", name));
   rename(name);
-  return live.watch(look, ({ node, figures, contents }) => {
-    const [drain, remove] = actionsFor(node, tools);
+  return live.watch(look, ({ node, figures, contents, instances }) => {
+    const [recover, drain, remove] = actionsFor(node, tools);
     rename(name, badgesOf(node));
-    offer(drain, menu([remove]));
+    offer(recover, drain, menu([remove]));
     morph(top, node.gossip?.evidence.length > 0 && h("div", { class: "problem" },
       node.gossip.evidence.map((seen) => h("span", { class: "line" }, `${seen.witness} found it ${seen.found}: ${seen.paths}`))),
-    contents && h("section", { class: "card" }, h("h2", null, "Drain"), whatIsLeft(name, contents)), details(node, figures));
+    contents && h("section", { class: "card" }, h("h2", null, "Drain"),
+      contents.instances.length > 0 && action("Move the rest", () => askDrain(name, tools), { class: "quiet" }),
+      whatIsLeft(contents, instances)), details(node, figures));
     const size = { cpus: figures.host_cpus, memory: figures.host_memory_bytes };
     if (!graphs.firstChild) graphs.append(usageGraphs(live, path("nodes", name, "usage"), size));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)), STATUS_PERIOD);
@@ -73,7 +78,8 @@ export function showNode(place, tools, name) {
   async function look() {
     const [node, status] = await Promise.all([get(path("nodes", name)), get("/status").catch(() => ({}))]);
     return { node, figures: status.nodes?.find((one) => one.name === name)?.figures ?? {},
-      contents: node.drained && await contentsOf(name).catch(() => null) };
+      contents: node.drained && await contentsOf(name).catch(() => null),
+      instances: node.drained && (await getAll("/instances")).filter((one) => one.node === name) };
   }
 }
 

@@ -89,13 +89,13 @@ export function readList(text) {
   const all = [...Map.groupBy(parsed, textOf).values()].map(([row]) => row);
   const { heading, rows } = findTable(parsed, all);
   const wide = rows.filter(({ filled }) => filled.length > 1);
-  // One line, or the recipients of a mail, list several people side by side.
-  const isTable = all.length > 1 && (wide.length > 0 ? !wide.some(({ line, separator }) => line.includes("<") && separator !== "\t")
-    : heading?.filled.length > 1);
+  // One line without tabs, or the recipients of a mail, list several people side by side.
+  const isListing = ({ line, separator }) => separator !== "\t" && (all.length === 1 || line.includes("<"));
+  const isTable = wide.length > 0 ? !wide.some(isListing) : all.length > 1 && heading?.filled.length > 1;
   const first = heading ?? wide[0];
   const width = Math.max(...[first, ...rows].map((row) => row?.cells.length ?? 0));
   const columns = isTable ? Array.from({ length: width }, (_, index) => first.cells[index] ?? "") : [];
-  return { columns, hasHeading: heading ? true : first?.addresses ? false : null, read };
+  return { columns, hasHeading: heading ? true : first?.addresses || all.length === 1 ? false : null, read };
 
   function read(picked, hasHeading) {
     const body = !isTable ? rows : all.filter((row) => (row === first ? !hasHeading : rows.includes(row)));

@@ -2,18 +2,20 @@
 // These actions apply to one instance in its view or its row, or to several in a list.
 
 import { hasReadyAgent } from "./agent.js";
-import { call, getAll, path } from "./api.js";
-import { forEach, showResults } from "./bulk.js";
+import { call, path } from "./api.js";
+import { forEach, INSTANCE_STATES, showResults } from "./bulk.js";
 import { action } from "./controls.js";
 import { askDeadline } from "./deadline.js";
 import { confirm, withProgress } from "./dialog.js";
-import { h, link } from "./dom.js";
+import { duration, h, link } from "./dom.js";
 import { askUpload } from "./hand_out.js";
+import { bringBackButton } from "./kept_disks.js";
 import { nameList, named } from "./list.js";
 import { countdown } from "./live_time.js";
 import { askTags } from "./metadata.js";
 import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
+import { askResize } from "./resize.js";
 import { session } from "./session.js";
 import { askSnapshots, SNAPSHOT_STATES } from "./snapshots.js";
 
@@ -22,15 +24,25 @@ const isBuilt = (one) => one.power_state !== "initial" && !["deleting", "deleted
 const isOn = (one) => ["running", "paused"].includes(one.status);
 const isReplaceable = (one) => !one.group_uuid && !["starting", "deleting", "deleted"].includes(one.status);
 
-/** Makes showResults() follow the instances, or those that have replaced them. */
-export const INSTANCE_STATES = { look: () => getAll("/instances"), isOf: ({ uuid }, { item, made }) => uuid === (made?.uuid ?? item.uuid) };
+/** Asks the node whether it would keep the disks. Without its response, the question promises nothing. */
+async function lossOfDeletion(instances) {
+  const steps = instances.map(({ uuid }) => ({ kind: "instance", uuid }));
+  const outcomes = await call("POST", "/dry-run", { steps }).catch(() => null);
+  if (!outcomes) return "The data on the disks may be lost for good.";
+  const kept = outcomes.filter((one) => one.undo_seconds > 0);
+  if (kept.length === 0) return "All data on the disks will be lost. It can only be restored from a snapshot.";
+  const lost = outcomes.filter((one) => !kept.includes(one)).map(({ step }) => instances[step]);
+  return [`The disks are kept for up to ${duration(kept[0].undo_seconds)}. Until then, you can bring them back from the Deleted view.`,
+    lost.length > 0 && ` This does not apply to ${named(lost, "instance")}, whose data will be lost.`];
+}
 
 // `fits` says which instances can take the action, and `needs` says so in words where the state does not. An action with a
 // `loss` asks first. A `question` makes its own calls, and returns the results of forEach(). `states` are for showResults().
 const ACTIONS = {
   start: { text: "Start", verb: "poweron", done: "Starting", fits: (one) => isBuilt(one) && !isOn(one) },
   keep: { text: "Keep running", verb: "poweron", done: "Postponed the stop of", fits: (one) => one.status === "running" && one.stop_at },
-  stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running" },
+  stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running",
+    states: { ...INSTANCE_STATES, pendingIn: (one) => isOn(one) && "still running" } },
   resume: { text: "Resume", verb: "unpause", done: "Resumed", fits: (one) => one.status === "paused" },
   reboot: { text: "Reboot", verb: "rebootsoft", done: "Rebooting", fits: (one) => one.status === "running" },
   pause: { text: "Pause", verb: "pause", done: "Paused", fits: (one) => one.status === "running" },
@@ -45,12 +57,13 @@ const ACTIONS = {
   undo: { text: "Undo the rebuild", done: "Undoing the rebuild of", fits: (one) => isReplaceable(one) && one.undo_until,
     question: askUndo },
   remove: { text: "Delete", done: "Deleting", fits: (one) => !["deleting", "deleted"].includes(one.status),
-    loss: "All data on the disks will be lost. It can only be restored from a snapshot.", states: {} },
+    loss: lossOfDeletion },
 };
 
 const send = ({ verb }, { uuid }) => (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
 
-async function perform(chosen, instances, { act, changed, say, live }) {
+async function perform(chosen, instances, tools) {
+  const { act, changed, say, live } = tools;
   const fitting = instances.filter(chosen.fits);
   const why = chosen.needs && `requires ${chosen.needs}`;
   if (fitting.length === 0) return say(`${chosen.text} is not available for the selected instances${why ? `: ${why}` : ""}`);
@@ -58,16 +71,21 @@ async function perform(chosen, instances, { act, changed, say, live }) {
   if (instances.length === 1 && !chosen.question && !chosen.loss) return act(() => send(chosen, fitting[0]), done);
   const results = await (chosen.question?.(fitting) ?? sendToAll(chosen, fitting));
   if (!results) return undefined;
-  if (instances.length === 1) return changed(done);
+  const kept = chosen === ACTIONS.remove ? results.map(({ made }) => made).filter((one) => one.undo_until) : [];
+  const undo = kept.length > 0 && bringBackButton(kept, tools);
+  if (instances.length === 1) return changed(done, undo);
   live.refresh();
   const skipped = instances.filter((one) => !fitting.includes(one)).map((item) => ({ item, why }));
-  return showResults(chosen.text, [...results, ...skipped], chosen.states ?? INSTANCE_STATES);
+  return showResults(chosen.text, [...results, ...skipped], chosen.states ?? INSTANCE_STATES, undo);
 }
 
 async function sendToAll(chosen, instances) {
   const run = forEach(instances, (one) => send(chosen, one));
   const names = named(instances, "instance");
-  if (chosen.loss) return await confirm(chosen.text, names, [nameList(instances), chosen.loss], run) && run.results;
+  if (chosen.loss) {
+    const loss = chosen.loss instanceof Function ? await chosen.loss(instances) : chosen.loss;
+    return await confirm(chosen.text, names, [nameList(instances), loss], run) && run.results;
+  }
   // The results have the errors.
   await withProgress(`${chosen.done} ${names}`, ({ signal, report }) => run(null, signal, report).catch(() => {}));
   return run.results;
@@ -88,7 +106,7 @@ export function menuItems(instance, tools, inList = false) {
     ...buttonsFor([...inList ? ["start", "keep", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
     hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools)),
     session.mayChange && isBuilt(instance) && link("Snapshots", "instances", instance.uuid, "snapshots"),
-    session.mayChange && isBuilt(instance) && isReplaceable(instance) && link("Resize", "instances", instance.uuid, "resize"),
+    isBuilt(instance) && isReplaceable(instance) && action("Resize", () => askResize(instance, tools)),
     ACTIONS.remove.fits(instance) && action("Tags", () => askTags(instance, tools)),
     ACTIONS.remove.fits(instance) && action("Delete later", () => askDeadline(instance, tools)),
     ...buttonsFor(["off", "reset", "rebuild", "undo", "remove"], instance, tools),

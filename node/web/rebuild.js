@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // These questions replace an instance: with fresh disks, with those of a snapshot, or with those from before.
 
-import { call, dryRun, get, path, sleep } from "./api.js";
+import { call, dryRun, get, path, whenReady } from "./api.js";
 import { forEach } from "./bulk.js";
 import { ask, withProgress } from "./dialog.js";
-import { duration, field, h, loading, morph } from "./dom.js";
+import { duration, field, h, loading, morph, tick, time } from "./dom.js";
 import { imageOptions } from "./image_tiles.js";
 import { nameList, named } from "./list.js";
 import { session } from "./session.js";
-
-const TOO_EARLY = 406;
-const [IMAGE_PAUSE, IMAGE_PATIENCE] = [1000, 30 * 60000]; // milliseconds
 
 let isAsking = false; // A second click during the dry runs must not open a second question.
 
@@ -20,39 +17,31 @@ export function followRebuild(before, after) {
 }
 
 /** The disks of `after` are from the time `disksFrom`, so they lack a password that was set later. */
-function passOnPassword(before, after, disksFrom) {
+export function passOnPassword(before, after, disksFrom) {
   const password = session.passwords.get(before);
   if (password?.since < disksFrom) session.passwords.set(after, password);
 }
 
-const tryOut = (route, body) => dryRun(route, body).catch((error) => ({ warnings: [], error }));
+const tryOut = (route, body) => dryRun(route, body).then(({ change, warnings }) => ({ change, warnings: !change.node ? warnings
+  : [...warnings, `Its node lacks the capacity, so it will move to ${change.node}.`] }));
+const asTrial = (error) => ({ warnings: [], error });
 
-/** Says what becomes of the present disks. */
-function fateOf(verb, trials) {
-  const withDisks = trials.filter(({ change }) => change?.keeps_old_disks !== undefined);
+/** Says what becomes of the present disks. `changes` are the results of dry runs. */
+function fateOf(changes) {
+  const withDisks = changes.filter((change) => change?.keeps_old_disks !== undefined);
   if (withDisks.length === 0) return null;
-  const seconds = Math.min(...withDisks.map(({ change }) => change.undo_seconds ?? 0));
-  const endsEarlier = verb !== "undo" && withDisks.some(({ instance }) => instance.undo_until);
-  return h("p", null,
-    seconds > 0 ? `Undo can restore the current disks for up to ${duration(seconds)}.` : "This cannot be undone.",
-    endsEarlier && " The disks from before the last rebuild will be permanently deleted.");
+  const seconds = Math.min(...withDisks.map((change) => change.undo_seconds ?? 0));
+  return h("p", null, seconds > 0 ? `Undo can restore the current disks for up to ${duration(seconds)}.` : "This cannot be undone.");
 }
+
+const needsPurge = ({ error }) => error?.reason === "must_purge";
+const purgeTick = () => tick("Erase the current disks to make space. This cannot be undone.", "purge");
 
 /** Returns a paragraph for each warning or refusal of the `trials`. Many instances may have the same one. */
 function problemsOf(trials) {
   const textsOf = ({ warnings, error }) => (error ? [error.message] : warnings);
   return [...new Set(trials.flatMap(textsOf))].map((text) => h("p", { class: "problem" }, trials.length > 1 &&
     `${named(trials.filter((one) => textsOf(one).includes(text)).map(({ instance }) => instance), "instance")}: `, text));
-}
-
-/** Returns the first result of `attempt` whose error is not "too early". A node answers that while it fetches an image. */
-async function whenReady(attempt, signal, onWait) {
-  for (const end = Date.now() + IMAGE_PATIENCE; ; await sleep(IMAGE_PAUSE)) {
-    const trial = await attempt();
-    signal.throwIfAborted();
-    if (trial.error?.status !== TOO_EARLY || Date.now() > end) return trial;
-    onWait(trial.error.message);
-  }
 }
 
 /**
@@ -65,7 +54,7 @@ export async function askToReplace(question, instances) {
   const { bodyOf = () => ({}), routeOf = ({ uuid }) => path("instances", uuid, verb) } = question;
   if (isAsking) return false;
   isAsking = true;
-  const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(routeOf(instance), bodyOf({})) }));
+  const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(routeOf(instance), bodyOf({})).catch(asTrial) }));
   const checking = instances.length === 1 ? check().then(() => true)
     : withProgress(`Checking ${named(instances, "instance")}`,
       ({ signal, report }) => check(null, signal, report).catch(() => signal.throwIfAborted()));
@@ -73,24 +62,27 @@ export async function askToReplace(question, instances) {
   const trials = check.results.map(({ made }) => made);
   const shown = new Map(trials.map(({ instance, warnings }) => [instance, warnings]));
   const waiting = h("div");
+  const fate = h("div", null, trials.some(needsPurge) ? purgeTick() : !question.isHarmless && fateOf(trials.map(({ change }) => change)));
   const run = forEach(instances, async (instance, { elements }, signal) => {
-    const body = bodyOf(elements);
-    const attempt = () => tryOut(routeOf(instance), body);
-    const { warnings, error } = await (body.image ? whenReady(attempt, signal, (why) => morph(waiting, loading(why))) : attempt());
-    morph(waiting);
+    const body = { ...bodyOf(elements), purge: elements.purge?.checked || undefined };
+    const patiently = (request, isBusy) =>
+      whenReady(request, signal, (why) => morph(waiting, loading(why)), isBusy).finally(() => morph(waiting));
+    const trial = () => tryOut(routeOf(instance), body);
+    const { warnings, error } = await (body.image ? patiently(trial) : trial()).catch(asTrial);
+    if (needsPurge({ error }) && !elements.purge) fate.replaceChildren(purgeTick());
     // A dry run changes nothing.
     if (error) throw Object.assign(error, { isUncertain: false });
     const unseen = warnings.filter((one) => !shown.get(instance).includes(one));
     shown.get(instance).push(...unseen);
     if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to continue.`);
     await question.recheck?.();
-    signal.throwIfAborted();
-    const made = await call("POST", routeOf(instance), body);
+    // The nodes verify a snapshot before its restore stops a guest.
+    const made = await patiently(() => call("POST", routeOf(instance), body), ({ reason }) => reason === "verifying");
     passOnPassword(instance.uuid, made.uuid, disksFrom);
     followRebuild(instance.uuid, made.uuid);
     return made;
   }, { describe });
-  const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problemsOf(trials), waiting];
+  const fields = [nameList(instances), content, fate, problemsOf(trials), waiting];
   return await ask(title, fields, button, run, !question.isHarmless) && run.results;
 }
 
@@ -104,7 +96,11 @@ export function askRebuild(instances) {
   bodyOf: (elements) => ({ image: elements.image?.value || undefined }) }, instances);
 }
 
-export function askUndo(instances) {
-  return askToReplace({ verb: "undo", title: `Undo the rebuild of ${named(instances, "instance")}?`, button: "Undo",
-    content: h("p", null, "This restores the disks and settings from before the last rebuild.") }, instances);
+/** Gives an instance the disks from before its last change, or else the `kept` ones. */
+export function askUndo(instances, kept) {
+  const names = named(instances, "instance");
+  return askToReplace({ verb: "undo", title: kept ? `Bring back the earlier disks of ${names}?` : `Undo the rebuild of ${names}?`,
+    button: kept ? "Bring back" : "Undo", content: h("p", null, "This restores the disks and settings from ",
+      kept ? time(kept.kept_at) : "before the last rebuild or restore", "."),
+    ...kept && { routeOf: () => path("kept-disks", kept.uuid, "restore"), bodyOf: () => ({ replace: true }) } }, instances);
 }

@@ -1,82 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-// A resize is a restore with other sizes. This card leads through its steps, so that the guest loses no data.
+// Asks for other sizes of an instance, and shows how far the restart is that a new size or another node needs.
 
-import { get, path } from "./api.js";
-import { action } from "./controls.js";
-import { h, loading, memory, morph, plural, stepList } from "./dom.js";
-import { askEdit } from "./edits.js";
-import { wrongField } from "./errors.js";
-import { checkQuota } from "./limits.js";
+import { h, progressBar, stepList } from "./dom.js";
+import { isEdited } from "./edits.js";
 import { fullName } from "./list.js";
-import { powerButton } from "./power.js";
-import { askRestore, labFileNotice, readSizes, sizeFields } from "./restore.js";
-import { recall, remember } from "./session.js";
-import { takeSnapshot } from "./snapshots.js";
+import { askToReplace } from "./rebuild.js";
+import { labFileNotice, readSizes, sizeFields } from "./restore.js";
+import { readSize, sizeField } from "./sizes.js";
 
-const STEPS = ["Choose the new size", "Shut down", "Take a snapshot", "Resize"];
+const STEPS = { waiting: "Waiting", copying: "Copying the disks", stopping: "Shutting down", finishing: "Finishing", starting: "Starting" };
 
-/** The chosen sizes outlast a visit to another tab, and a reload. */
-const itemOf = ({ uuid }) => `shakenfist.resize.${uuid}`;
+/** Returns the GB of a disk. The API omits that if the image sets the size, so this subtracts the other disks from the total. */
+export const sizeOfDisk = (disk, { disks, disk_total: total }) =>
+  disk.size || disks.filter((one) => one !== disk).reduce((rest, { size }) => (size ? rest - size : NaN), total) || null;
 
-/** The restore checks this too, but only after the guest was shut down for it. */
-async function checkSizes(instance, sizes) {
-  const disk = firstDiskOf(instance);
-  if (sizes.disk_size && sizes.disk_size < disk) throw wrongField("disk_size", `Enter at least ${disk}G, because a disk cannot shrink.`);
-  const space = await get(path("auth", "namespaces", instance.namespace));
-  // With a stop time, an instance that is off does not count against the quota.
-  const counts = instance.status !== "off" || !space.stop_after;
-  const growth = (name) => (sizes[name] ?? instance[name]) - (counts ? instance[name] : 0);
-  checkQuota(space, { cpus: growth("cpus"), memory: growth("memory"), disk: sizes.disk_size ? sizes.disk_size - disk : 0 },
-    { disk: "disk_size" });
-}
-
-/** Returns the size in GB. Only the total is known for a disk that has the size of its image. */
-const firstDiskOf = ({ disks, disk_total: total }) =>
-  disks.find(({ type }) => type === "disk")?.size ?? (disks.length === 1 ? total : 0);
-
-async function askSizes(instance, { live }) {
-  const disk = firstDiskOf(instance);
-  const fields = [sizeFields({ ...instance, ...recall(itemOf(instance)) }, disk ? `${disk}G` : "same"),
-    h("p", null, "Disks can only grow. Nothing changes yet.")];
-  await askEdit(`New size of ${fullName(instance)}`, fields, "Continue", async ({ elements }, signal) => {
-    const sizes = readSizes(elements);
-    await checkSizes(instance, sizes);
-    signal.throwIfAborted();
-    remember(itemOf(instance), sizes);
-  });
+export async function askResize(instance, { say, go, live }) {
+  const [name, disks] = [fullName(instance), instance.disks.filter(({ type }) => type === "disk")];
+  const results = await askToReplace({ verb: "set", title: `Resize ${name}`, button: "Resize", isHarmless: true, bodyOf, content: [
+    labFileNotice(instance), sizeFields(instance),
+    h("div", { class: "row thirds" },
+      disks.map((disk) => sizeField(`Disk ${disk.device}`, disk.device, "G", { value: sizeOfDisk(disk, instance), placeholder: "same" })),
+      sizeField("New disk", "new_disk", "G", { placeholder: "none", "data-field": "add_disks[0].size" })),
+    h("p", null, "Disks can only grow. The instance keeps its data, name and addresses. ",
+      instance.status === "off" ? "It stays off." : h("strong", null, "The guest will be shut down and started again."))] }, [instance]);
+  if (!results) return;
+  const isUnchanged = results[0].made.verdict === "unchanged";
+  say(isUnchanged ? "Nothing was changed" : `Resizing ${name}`);
   live.refresh();
+  if (!isUnchanged) go("instances", instance.uuid);
+
+  /** The first dry run comes before the form. */
+  function bodyOf(elements) {
+    if (!elements.cpus) return {};
+    const edited = Object.fromEntries([...elements].filter((one) => one.value && isEdited(one)).map((one) => [one.name, one]));
+    const grown = disks.map(({ device }) => edited[device]).filter(Boolean);
+    // An error names a disk by its place in the request.
+    for (const { device } of disks) elements[device].dataset.field = `disk_sizes[${grown.indexOf(elements[device])}].size`;
+    return { ...readSizes(edited), disk_sizes: grown.map((one) => ({ device: one.name, size: readSize(one) })),
+      add_disks: edited.new_disk && [{ size: readSize(edited.new_disk) }] };
+  }
 }
 
-const sizesInWords = (instance, { cpus, memory: mib, disk_size: disk }) =>
-  [plural(cpus ?? instance.cpus, "CPU"), `${memory(mib ?? instance.memory)} of memory`, disk && `${disk} GB of disk`]
-    .filter(Boolean).join(", ");
+export const stepOf = ({ state, error }) => STEPS[state] ?? h("span", { class: "why" }, `Failed: ${error}`);
+export const copiedOf = (restart) => restart.state === "copying" && progressBar("Copied", restart.copied_bytes, restart.total_bytes);
 
-/** Returns the index of the present step, its explanation, and its button. */
-function nextStep(instance, snapshots, sizes, tools) {
-  if (!sizes) {
-    return [0, "The instance keeps its data, name and addresses, but must be shut down for a while.",
-      action("Choose the size", () => askSizes(instance, tools), { class: "main" })];
-  }
-  if (instance.status !== "off") return [1, "Shut down the guest so that it flushes its data to disk.", powerButton(instance, tools, true)];
-  const fresh = snapshots.findLast((one) => one.state === "created" && !one.has_run_since);
-  if (fresh) {
-    return [3, `The instance will restart from snapshot ${fresh.name}, with its new size.`,
-      action("Resize", () => askRestore(fresh, tools, "Resize", sizes), { class: "main" })];
-  }
-  if (snapshots.some((one) => one.state === "initial")) return [2, "The snapshot is in progress."];
-  return [2, "Take a snapshot to carry the data over to the resized instance.",
-    action("Take a snapshot", () => takeSnapshot(instance, snapshots, tools), { class: "main" })];
-}
-
-export function resizeSteps(tools, { uuid }) {
-  const section = h("section", { class: "card resize" }, loading());
-  tools.live.watch(() => Promise.all([get(path("instances", uuid)), get(path("instances", uuid, "named-snapshots"))]), (found) => {
-    const [instance, snapshots] = found;
-    const sizes = recall(itemOf(instance));
-    const [index, text, control] = nextStep(instance, snapshots, sizes, tools);
-    morph(section, h("h2", null, "Resize"), stepList(STEPS, index), labFileNotice(instance),
-      sizes && h("p", null, `New size: ${sizesInWords(instance, sizes)}.`), h("p", null, text),
-      h("p", { class: "actions" }, control, sizes && action("Change the size", () => askSizes(instance, tools))));
-  }, () => morph(section));
-  return section;
+/** Shows the progress of a resize or a move, or why it has failed. */
+export function restartOf({ restart, node }) {
+  if (!restart) return null;
+  if (restart.error) return h("p", { class: "problem" }, `A resize or move failed, so the instance stays as it was: ${restart.error}`);
+  const isMove = restart.node !== node || restart.copied_bytes > 0; // The last step is on the new node.
+  const steps = Object.keys(STEPS).filter((step) => isMove || !["copying", "finishing"].includes(step));
+  return h("section", { class: "card" }, h("h2", null, isMove ? `Moving to ${restart.node}` : "Resizing"),
+    stepList(steps.map((step) => STEPS[step]), steps.indexOf(restart.state)), copiedOf(restart));
 }

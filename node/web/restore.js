@@ -12,14 +12,14 @@ import { readSize, sizeField } from "./sizes.js";
 
 const MAX_NAME = 63;
 
-/** `disk` describes the present size of the first disk. */
-export const sizeFields = ({ cpus, memory, disk_size: diskSize }, disk) => h("div", { class: "row sizes" },
+/** `disk` describes the present size of the first disk, if that can change. */
+export const sizeFields = ({ cpus, memory }, disk) => h("div", { class: "row sizes" },
   field("CPUs", "cpus", { type: "number", min: 1, max: 1024, value: cpus, placeholder: "same" }),
   sizeField("Memory", "memory", "M", { value: memory, placeholder: "same" }),
-  sizeField("Disk", "disk_size", "G", { value: diskSize, placeholder: disk }));
+  disk && sizeField("Disk", "disk_size", "G", { placeholder: disk }));
 
-export const readSizes = (elements) =>
-  ({ cpus: Number(elements.cpus?.value) || null, memory: readSize(elements.memory), disk_size: readSize(elements.disk_size) });
+export const readSizes = ({ cpus, memory, disk_size: disk }) =>
+  ({ cpus: Number(cpus?.value) || undefined, memory: readSize(memory) ?? undefined, disk_size: readSize(disk) ?? undefined });
 
 const overrideFields = (snapshot, settings = {}) => [sizeFields(settings, bytes(snapshot.disks[0].disk_size)),
   session.isAdmin && field("Node", "placed_on", { autocomplete: "off", placeholder: settings.requested_placement ?? "any" })];
@@ -27,8 +27,8 @@ const overrideFields = (snapshot, settings = {}) => [sizeFields(settings, bytes(
 const readOverrides = (elements) => ({ ...readSizes(elements), placed_on: elements.placed_on?.value.trim() || undefined });
 
 export const labFileNotice = ({ metadata: { "sf-apply": file } }) => file && h("p", { class: "notice" },
-  `This instance belongs to the lab file ${file}. If you change its size, write the same size into that file. `,
-  "Otherwise the next sf apply replaces the instance with fresh disks.");
+  `This instance belongs to the lab file ${file}. If you change its size, write the same size into that file, `,
+  "or the next sf apply will try to change it back.");
 
 const instanceOf = ({ namespace, instance_name: name }) => fullName({ namespace, name });
 
@@ -37,7 +37,7 @@ const ageOf = (snapshot) => [`The snapshot is ${age(snapshot.created_at)} old (`
 const flushNotice = ({ flushed }) => flushed === false &&
   h("p", { class: "notice" }, "The snapshot may be missing recent writes because the guest did not flush its file systems.");
 
-async function restoreLiving(snapshot, button, sizes) {
+async function restoreLiving(snapshot) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
   const loss = snapshot.has_run_since ? "The guest has run since then, and its changes will be lost." : "The guest has not run since then.";
   let knowsOfLoss = snapshot.has_run_since;
@@ -45,27 +45,26 @@ async function restoreLiving(snapshot, button, sizes) {
     const snapshots = await get(path("instances", instance.uuid, "named-snapshots"));
     if (knowsOfLoss || !snapshots.find(({ name }) => name === snapshot.name)?.has_run_since) return;
     knowsOfLoss = true;
-    throw new Error(`The guest was started meanwhile, and its changes will be lost. Click ${button} again to continue.`);
+    throw new Error("The guest was started meanwhile, and its changes will be lost. Click Restore again to continue.");
   };
-  return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
+  return askToReplace({ verb: "restore", button: "Restore", title: `Restore ${fullName(instance)} from ${snapshot.name}?`,
     disksFrom: snapshot.created_at, recheck,
-    content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), labFileNotice(instance),
-      overrideFields(snapshot, { ...instance, ...sizes })],
+    content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), labFileNotice(instance), overrideFields(snapshot, instance)],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
 }
 
-function restoreDeleted(snapshot, button) {
+function restoreDeleted(snapshot) {
   const name = snapshot.instance_name;
-  return askToReplace({ verb: "restore", button, title: `${button} ${instanceOf(snapshot)} from ${snapshot.name}?`, isHarmless: true,
+  return askToReplace({ button: "Restore", title: `Restore ${instanceOf(snapshot)} from ${snapshot.name}?`, isHarmless: true,
     content: [h("p", null, ageOf(snapshot), "The deleted instance will be restored with its disks, settings and password."),
       nameField(name), overrideFields(snapshot)],
     disksFrom: snapshot.created_at, routeOf: () => path("named-snapshots", snapshot.artifact_uuid, "restore"),
     bodyOf: (elements) => ({ name: elements.name?.value, ...readOverrides(elements) }) }, [{ name, uuid: snapshot.instance_uuid }]);
 }
 
-export async function askRestore(snapshot, { say, go }, button = "Restore", sizes = {}) {
+export async function askRestore(snapshot, { say, go }) {
   const restore = snapshot.current_instance_uuid ? restoreLiving : restoreDeleted;
-  const results = await restore(snapshot, button, sizes).catch((error) => { say(error.message, true); });
+  const results = await restore(snapshot);
   if (!results) return;
   say(`Restoring ${instanceOf(snapshot)} from ${snapshot.name}`);
   go("instances", results[0].made.uuid);

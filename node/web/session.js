@@ -54,6 +54,7 @@ export const session = {
   get namespace() { return login.namespace ?? ""; },
   get keyName() { return login.keyName; },
   get isPerson() { return isPerson(login.keyName ?? ""); },
+  get logoutUrl() { return login.logoutUrl; },
   get isAdmin() { return login.namespace === "system"; },
   /** Whether the namespace has a budget, and so may have children. */
   get isParent() { return Boolean(login.isParent); },
@@ -73,12 +74,12 @@ export const session = {
   /** Whether the login has had its full time. If its key expires sooner, so does the token. */
   hasExpired(now) { return !(now < login.since + LIFETIME - CLOCK_SLACK); },
 
-  /** `welcome` is the answer of POST /auth. */
-  begin(namespace, welcome, now) {
+  /** `welcome` is the answer of POST /auth. `logoutUrl` ends a person's session at the provider. */
+  begin(namespace, welcome, now, logoutUrl) {
     this.passwords.clear();
     login = {
       namespace, since: now, token: welcome.access_token, keyName: welcome.key_name, readOnly: welcome.read_only,
-      managesKeys: welcome.manages_keys, isParent: welcome.has_budget, node: welcome.nodes[0],
+      managesKeys: welcome.manages_keys, isParent: welcome.has_budget, node: welcome.nodes[0], logoutUrl,
     };
     write("sessionStorage", login);
     write("localStorage", login);
@@ -104,7 +105,7 @@ export const session = {
 
 const logouts = new BroadcastChannel("shakenfist.logout");
 
-/** Whether a person has logged out here. The provider still knows her, so the next user must be asked for a password. */
+/** Whether a person has logged out here. The provider may still know her, so the next user must be asked for a password. */
 export const hasLoggedOut = () => Boolean(read("localStorage", LOGGED_OUT));
 
 /** Ends this login in all tabs that have it. */

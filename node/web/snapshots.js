@@ -9,7 +9,7 @@ import { badge, bytes, field, h, link, loading, morph, table, time } from "./dom
 import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { askClone, askRestore } from "./restore.js";
 import { scheduleButton, scheduleFacts } from "./snapshot_schedule.js";
-import { confirmNewVersion } from "./upload.js";
+import { confirmNewVersion, unchangedImage } from "./upload.js";
 
 const PERIOD = 3000; // The list of all snapshots reads the database.
 const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it, even after its instance is deleted.";
@@ -91,7 +91,7 @@ async function remove(snapshots, { changed }) {
   changed(`Deleted ${names}, which freed ${bytes(run.results.reduce((sum, { made }) => sum + made.freed, 0))}`);
 }
 
-export async function takeSnapshot(instance, others, { changed }) {
+async function takeSnapshot(instance, others, { changed }) {
   const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
   if (await askSnapshots([instance], `snapshot-${last + 1}`)) changed(`Taking a snapshot of ${fullName(instance)}`);
 }
@@ -111,16 +111,17 @@ export async function askSnapshots(instances, value = nameOfNow()) {
 
 /** Makes showResults() follow the snapshots of askSnapshots(). */
 export const SNAPSHOT_STATES =
-  { look: () => getAll("/named-snapshots"), isOf: (one, { made }) => one.artifact_uuid === made?.artifact_uuid };
+  { look: () => getAll("/named-snapshots"), isOf: (one, { made }) => one.artifact_uuid === made?.artifact_uuid,
+    pendingIn: ({ state }) => state === "initial" && "in progress" };
 
 /** Asks for a name for a blob, by which disks can be made from it. */
 export async function labelBlob(blob, { changed }) {
-  let name = "";
+  let [name, isNew] = ["", true];
   const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true });
   const done = await ask("Name the image", label, "Save", async ({ elements }) => {
     name = elements.label.value.trim();
-    await confirmNewVersion(elements.label);
+    isNew = await confirmNewVersion(elements.label, blob) !== blob;
     return call("POST", path("label", name), { blob_uuid: blob });
   });
-  if (done) changed(`Saved image ${name}`);
+  if (done) changed(isNew ? `Saved image ${name}` : unchangedImage(name));
 }

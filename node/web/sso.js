@@ -9,6 +9,7 @@ import { hasLoggedOut, recall, remember } from "./session.js";
 
 /** `sf login` sends people to this view. */
 export const CLI_VIEW = "#/sso/cli";
+export const STILL_AT_PROVIDER = "You are still logged in at the provider of single sign-on. On a shared computer, log out there, too.";
 const ATTEMPT = "shakenfist.sso";
 
 const redirectUri = () => location.origin + location.pathname;
@@ -19,12 +20,12 @@ async function challengeFor(verifier) {
 }
 
 async function visit(provider) {
-  const attempt = { state: randomHex(16), nonce: randomHex(16), verifier: randomHex(32), view: location.hash };
+  const attempt = { state: randomHex(16), nonce: randomHex(16), verifier: randomHex(32), view: location.hash, began: Date.now() };
   const url = new URL(provider.authorization_endpoint);
   const query = { response_type: "code", client_id: provider.client_id, redirect_uri: redirectUri(), scope: "openid email profile",
     state: attempt.state, nonce: attempt.nonce, code_challenge: await challengeFor(attempt.verifier), code_challenge_method: "S256" };
+  if (hasLoggedOut()) Object.assign(query, { prompt: "login", max_age: 0 });
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
-  if (hasLoggedOut()) url.searchParams.set("prompt", "login");
   remember(ATTEMPT, attempt);
   location.assign(url);
 }
@@ -76,6 +77,9 @@ const tokenView = (membership, { email, expires_in: lifetime }) => [
   h("div", { class: "links" }, copyable(membership.token, "the token")),
   h("p", { class: "notice" }, "Paste it at the prompt of sf login in your own terminal. Never send it to anybody.")];
 
+/** Whether the provider has authenticated her during this attempt. It counts whole seconds. */
+const isFresh = ({ auth_age: age }, { began }) => age !== null && age <= Math.ceil((Date.now() - began) / 1000);
+
 /** Redeems the code in `reply`. Calls `done` after the login, or else `fail` with the reason. */
 export async function finishLogIn(place, reply, done, fail) {
   if (reply.failure) return fail(reply.failure);
@@ -87,14 +91,26 @@ export async function finishLogIn(place, reply, done, fail) {
   const person = await redeemCode({ code: reply.code, code_verifier: reply.verifier, nonce: reply.nonce, redirect_uri: redirectUri(),
     for_cli: isForCli }).catch((problem) => { report(problem); });
   if (!person || !body.isConnected) return undefined;
-  if (person.namespaces.length === 1) return enter(person.namespaces[0]);
-  morph(body, h("p", null, `Choose a namespace for ${person.email}.`), person.namespaces.map((one) =>
-    h("p", null, button(one.namespace, () => enter(one)), h("span", { class: "hint line" }, invitationOf(one)))));
-  return undefined;
+  if (!hasLoggedOut() || isFresh(person, reply)) return choose();
+  // Some providers ignore both prompt and max_age, and vouch for whoever has used this browser last.
+  return morph(body,
+    h("p", null, "You would log in as ", h("strong", null, person.email), ". The provider may have kept an earlier login."),
+    h("p", null, button("Continue", choose), " ", button("That is not me", decline)));
+
+  function decline() {
+    fail(person.logout_url ? "" : `${person.email} is still logged in at the provider. Log out there, and then log in again.`);
+    if (person.logout_url) location.assign(person.logout_url);
+  }
+
+  function choose() {
+    if (person.namespaces.length === 1) return enter(person.namespaces[0]);
+    return morph(body, h("p", null, `Choose a namespace for ${person.email}.`), person.namespaces.map((one) =>
+      h("p", null, button(one.namespace, () => enter(one)), h("span", { class: "hint line" }, invitationOf(one)))));
+  }
 
   async function enter(membership) {
     if (isForCli) return morph(body, tokenView(membership, person));
-    return logIn(membership.namespace, membership.token).then(() => {
+    return logIn(membership.namespace, membership.token, person.logout_url).then(() => {
       done();
       say([`Logged in to ${membership.namespace} as ${person.email}`, invitationOf(membership)].filter(Boolean).join(", "));
     }, report);

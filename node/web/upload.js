@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends a file from this computer to the cluster, in pieces, so that its progress is seen.
 
-import { call, get, path, sleep } from "./api.js";
+import { call, get, path, sleep, whenReady } from "./api.js";
 import { ask, confirm } from "./dialog.js";
 import { field } from "./dom.js";
 import { wrongField } from "./errors.js";
@@ -9,21 +9,25 @@ import { session } from "./session.js";
 
 const PIECE = 4 << 20; // bytes
 const ATTEMPTS = 5;
-const TOO_EARLY = 406;
 const PASSING = [0, 502, 503, 504]; // a line that breaks, or a node that restarts
 
-/** Asks before the name in `control` is given to another file. The image keeps its earlier versions. */
-export async function confirmNewVersion(control) {
+/** Asks before the name in `control` is given to another file, which may be a known `blob`. Returns the blob that it has now. */
+export async function confirmNewVersion(control, blob) {
   const name = control.value.trim();
   const isIt = (one) => one.name === name && one.namespace === session.namespace && one.kind !== "short_name";
-  if (!(await get("/images?all=true")).some(isIt)) return;
-  const agrees = await confirm("Replace", `the image ${name}`, "It already exists. New instances will get this file instead.", () => {});
-  if (!agrees) throw wrongField(control, "This is already in use.");
+  const present = (await get("/images?all=true")).find(isIt)?.blob_uuid;
+  const effect = `It already exists. ${blob ? "New" : "If this file is different, new"} instances will get it instead.`;
+  if (present && present !== blob && !await confirm("Replace", `the image ${name}`, effect, () => {})) {
+    throw wrongField(control, "This is already in use.");
+  }
+  return present;
 }
+
+export const unchangedImage = (name) => `The image ${name} is unchanged, because it already has this file`;
 
 /** Asks for a file and uploads it. Closing the dialog cancels the upload. */
 export async function uploadFile({ changed }) {
-  let name = "";
+  let [name, isNew] = ["", true];
   const done = await ask("Upload a file", [
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
       "A disk image or an ISO"),
@@ -32,14 +36,14 @@ export async function uploadFile({ changed }) {
     name = elements.name.value.trim();
     const [file] = elements.file.files;
     await call("PUT", path("images", name), { dry_run: true });
-    await confirmNewVersion(elements.name);
-    await withUpload(file, { name }, { report, signal }, (uuid) => {
+    const before = await confirmNewVersion(elements.name);
+    const added = await withUpload(file, { name }, { report, signal }, (uuid) => {
       report("Inspecting the file");
-      return addImage(name, { upload_uuid: uuid, metadata: { origin: `file ${file.name}` } }, signal);
+      return whenReady(() => call("PUT", path("images", name), { upload_uuid: uuid, metadata: { origin: `file ${file.name}` } }), signal);
     });
+    isNew = added.blob_uuid !== before;
   });
-  if (!done) return;
-  changed(`Uploaded ${name}`);
+  if (done) changed(isNew ? `Uploaded ${name}` : unchangedImage(name));
 }
 
 /** The name follows the file, unless the user has typed her own. */
@@ -62,19 +66,6 @@ async function append(upload, sent, piece, signal) {
     }
     await sleep(500 * 2 ** attempt);
   }
-}
-
-/** The node answers "too early" while it inspects the file. */
-async function addImage(name, request, signal) {
-  while (!signal.aborted) {
-    try {
-      return await call("PUT", path("images", name), request);
-    } catch (error) {
-      if (error.status !== TOO_EARLY) throw error;
-    }
-    await sleep(250);
-  }
-  throw signal.reason;
 }
 
 /** Sends `file` to a new upload for the artifact `target`. Returns the result of `finish`, which gets the upload's UUID. */

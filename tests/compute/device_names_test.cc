@@ -9,13 +9,19 @@ namespace {
 
 using namespace sf::compute;
 
-std::vector<std::string> Names(const std::vector<DiskRequest>& disks, bool config_drive,
-                               Machine machine = Machine::kPc) {
-  const auto layout = AssignDevices(disks, machine, config_drive);
+std::vector<std::string> Names(const DeviceLayout& layout) {
   std::vector<std::string> names;
-  for (const Device& device : layout.value().disks) names.push_back(device.name);
-  if (layout->config_drive) names.push_back("config:" + layout->config_drive->name);
+  for (const Device& device : layout.disks) names.push_back(device.name);
+  if (layout.config_drive) names.push_back("config:" + layout.config_drive->name);
   return names;
+}
+
+std::vector<std::string> Names(const std::vector<DiskRequest>& disks, bool config_drive) {
+  return Names(AssignDevices(disks, Machine::kPc, config_drive).value());
+}
+
+std::vector<std::string> GuestNames(const std::vector<DiskRequest>& disks, Machine machine) {
+  return Names(WithGuestNames(AssignDevices(disks, machine, /*config_drive=*/true).value()));
 }
 
 using Strings = std::vector<std::string>;
@@ -58,6 +64,19 @@ TEST_CASE("AssignDevices: more disks than letters, or cdroms than places on IDE,
   const DiskRequest cdrom{.type = DiskType::kCdrom};
   CHECK(AssignDevices(std::vector(4, cdrom), Machine::kPc, false)->disks.back().name == "hdd");
   CHECK_FALSE(AssignDevices(std::vector(5, cdrom), Machine::kPc, false));
+}
+
+TEST_CASE("WithGuestNames: a CD takes no letter from the disks") {
+  const DiskRequest cd{.type = DiskType::kCdrom};
+  const DiskRequest sata{.bus = Bus::kSata};
+  CHECK(GuestNames({cd, {}, {}}, Machine::kPc) == Strings{"hda", "vdb", "vdc", "config:vda"});
+  CHECK(GuestNames({{}, cd, {}}, Machine::kPc) == Strings{"vda", "hda", "vdc", "config:vdb"});
+  CHECK(GuestNames({sata, cd, sata}, Machine::kQ35) == Strings{"sda", "sdd", "sdb", "config:sdc"});
+}
+
+TEST_CASE("WithGuestNames: a layout without a CD keeps its names") {
+  CHECK(GuestNames({{.bus = Bus::kSata}, {.bus = Bus::kSata}, {}}, Machine::kQ35) ==
+        Strings{"sda", "sdc", "vdd", "config:sdb"});
 }
 
 TEST_CASE("ParseBus: an empty name means virtio, and ide, nvme and unknown names are refused") {

@@ -148,6 +148,16 @@ TEST_CASE("DomainXml: the setting for duplicate addresses reaches a guest with e
              Contains("accept_dad=0"));
 }
 
+TEST_CASE("DomainXml: under KVM, nested virtualization is withheld for either vendor's CPU") {
+  DomainSpec spec = Spec();
+  spec.virt_type = GENERATE(VirtType::kKvm, VirtType::kQemu);
+  const char* const disabled =
+      "count(/domain/cpu/feature[@policy='disable'][@name='vmx' or @name='svm'])";
+  CHECK(XPath(Xml(spec), disabled) == "0");
+  spec.nested_virtualization = false;
+  CHECK(XPath(Xml(spec), disabled) == (spec.virt_type == VirtType::kKvm ? "2" : "0"));
+}
+
 TEST_CASE("DomainXml: all disks share one limit") {
   DomainSpec spec = Spec();
   CHECK(XPath(Xml(spec), "count(//iotune)") == "0");

@@ -5,6 +5,7 @@
 #include "node/store/reap.h"
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
+#include "tests/trusted_time.h"
 
 namespace {
 
@@ -137,7 +138,7 @@ TEST_CASE("AgentOperationStore: inline files are kept briefly, up to a size for 
   store.Age("agent_inline_files", "expires_at", store::AgentOperationStore::kInlineSeconds);
   CHECK(operations.Find(first)->results["0"] == json{{"size", 2}, {"content_expired", true}});
   REQUIRE(read());
-  REQUIRE(store::Reap(store, /*event_days=*/1));
+  REQUIRE(store::Reap(store, TrustedTimes::Now(), /*event_days=*/1));
   CHECK(store.Count("SELECT COUNT(*) FROM agent_inline_files") == 1);
 }
 
@@ -253,8 +254,23 @@ TEST_CASE("AgentOperationStore: a file counts once for the quota, also one of an
         Code::kNoCapacity);
   REQUIRE(
       store.database.Execute("UPDATE agent_operation_blobs SET namespace = NULL, bytes = NULL"));
-  REQUIRE(store::Reap(store, /*event_days=*/1));
+  REQUIRE(store::Reap(store, TrustedTimes::Now(), /*event_days=*/1));
   CHECK(room() == all - blob.size);
+}
+
+TEST_CASE("AgentOperationStore: children share the default quota for such files", "[host]") {
+  TestStore store;
+  const NamespaceId child("web.ann");
+  REQUIRE(store.namespaces.SetHasDefaultQuota(store.web, true));
+  REQUIRE(store.namespaces.SetBudget(store.web, {{"cpus", 8}}));
+  REQUIRE(store.namespaces.CreateChild(child, store.web));
+  const auto room = [&] { return store.namespaces.RoomForAgentFiles(child, 0)->value_or(0); };
+  const std::int64_t all = room();
+  const Blob blob = store.blobs.Store(store.n1, BlobOf('a')).value();
+  REQUIRE(store.agent_operations.Create(MakeReady(store),
+                                        json::array({PutBlobCommand(blob.uuid, "/x")})));
+  CHECK(room() == all - blob.size);
+  CHECK(CodeOf(store::CheckRoomForAgentFile(store.database, child, all)) == Code::kNoCapacity);
 }
 
 TEST_CASE("Reap: without time, each kind gets one batch, and searches cover the whole table",
@@ -264,7 +280,7 @@ TEST_CASE("Reap: without time, each kind gets one batch, and searches cover the 
   REQUIRE(
       store.database.Execute("INSERT INTO agent_operation_blobs (operation_uuid, blob_uuid)"
                              " SELECT MD5(seq), '' FROM seq_1_to_11000"));
-  REQUIRE(store::Reap(store, /*event_days=*/1, /*budget=*/{}));
+  REQUIRE(store::Reap(store, TrustedTimes::Now(), /*event_days=*/1, /*budget=*/{}));
   CHECK(store.Count("SELECT COUNT(*) FROM tombstones") == 1200);
   CHECK(store.Count("SELECT COUNT(*) FROM agent_operation_blobs") == 0);
 }

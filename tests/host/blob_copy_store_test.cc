@@ -36,8 +36,8 @@ struct CopyTest : TestStore {
     REQUIRE(found.size() == 1);
     return found.front();
   }
-  bool GiveUp(const NodeId& node, std::size_t copies = 2) {
-    return blob_copies.GiveUp(blob.uuid, node, copies).value();
+  bool GiveUp(const NodeId& node, std::size_t wanted = 2) {
+    return blob_copies.GiveUp(blob.uuid, node, wanted).value();
   }
 };
 

@@ -37,6 +37,37 @@ TEST_CASE("Database: two transactions in a deadlock both succeed, each once", "[
   CHECK(database.Value("b") == 2);
 }
 
+TEST_CASE("Database: a transaction with an unprepared statement is retried, too", "[host]") {
+  constexpr int kDeadlocks = 2;
+  Counters database(Fresh());
+  int runs = 0;
+  const auto done = database.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(session.Execute(kIncrement, "a"));
+    if (++runs > kDeadlocks) return {};
+    return session.ExecuteScript("SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213");
+  });
+  CHECK(done);
+  CHECK(runs == kDeadlocks + 1);
+  CHECK(database.Value("a") == 1);
+}
+
+TEST_CASE("Database: a transaction that a replica has ended without an error is retried whole",
+          "[host]") {
+  DatabaseOptions options = Fresh();
+  options.hosts.push_back(options.hosts.front());
+  Counters database(options);
+  int runs = 0;
+  const auto done = database.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(session.Execute(kIncrement, "a"));
+    if (++runs == 1) TRY(session.ExecuteScript("ROLLBACK"));
+    TRY(session.Execute(std::string(kIncrement) + " /* not prepared yet */", "b"));
+    return {};
+  });
+  CHECK(done);
+  CHECK(database.Value("a") == 1);
+  CHECK(database.Value("b") == 1);
+}
+
 TEST_CASE("Database: a call that waits too long for a lock fails with that reason", "[host]") {
   DatabaseOptions options = Fresh();
   Database other(options);

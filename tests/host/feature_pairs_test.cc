@@ -220,7 +220,7 @@ class PairBed {
   Features on_;
 };
 
-TEST_CASE("Nat: each pair of features works, in both orders", "[host]") {
+TEST_CASE("Nat: each pair of features works, in both orders", "[host][ci]") {
   InNewNamespace([] {
     const Features all = {"floating address", "open ports", "routed address",
                           "published port",   "moved port", "group",
@@ -237,7 +237,7 @@ TEST_CASE("Nat: each pair of features works, in both orders", "[host]") {
   });
 }
 
-TEST_CASE("Nat: no packet of a busy guest leaves untranslated during a take-over", "[host]") {
+TEST_CASE("Nat: no packet of a busy guest leaves untranslated during a take-over", "[host][ci]") {
   InNewNamespace([] {
     NatHost host({WithNat(5, "192.168.20.5")});
     const auto guest = host.Guest(0, 10);

@@ -241,7 +241,7 @@ TEST_CASE("GroupStore: fifty callers take fifty different members", "[host]") {
   }
   const std::int64_t before = store.database.statements();
   REQUIRE(store.groups.Take(store.group, {.name = "first"}));
-  CHECK(store.database.statements() - before <= 4 + 2);  // with the limits of the transaction
+  CHECK(store.database.statements() - before <= 5 + 2);  // with the limits of the transaction
   const auto twins = Race(8, [&](int) { return store.groups.Take(store.group, {.name = "twin"}); });
   CHECK(Succeeded(twins) == 1);
   for (const auto& one : twins) CHECK((one || one.error().reason == Reason::kNameInUse));

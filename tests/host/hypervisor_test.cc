@@ -110,34 +110,14 @@ TEST_CASE("Hypervisor: a disk that cannot have native I/O uses threads", "[host]
   CHECK_THAT(words, Contains(R"("aio":"threads")"));
 }
 
-TEST_CASE("Hypervisor: a thin copy refers to the image below the disk, and can be aborted",
-          "[host]") {
+TEST_CASE("Hypervisor: a failed query of a copy has libvirt's reason", "[host]") {
   TestDomain domain;
-  const fs::path base = domain.folder() / "base.qcow2";
-  const fs::path disk = domain.folder() / "disk.qcow2";
-  REQUIRE(sf::images::WriteOverlay(base, 1 << 20, std::nullopt));
-  REQUIRE(sf::images::WriteOverlay(disk, 1 << 20, base));
-  domain.spec.disks = {
-      {.path = disk, .format = "qcow2", .device = {"vda", Bus::kVirtio, DiskType::kDisk}}};
-  domain.spec.disks[0].backing = base;
-  REQUIRE(domain.Start());
-  const sf::InstanceId& id = domain.spec.id;
-  const fs::path copy = domain.folder() / "copy.qcow2";
-  REQUIRE(domain.hypervisor.BeginThinCopy(id, "vda", copy));
-  CHECK_FALSE(domain.hypervisor.BeginThinCopy(id, "vda", copy));
-  REQUIRE(domain.hypervisor.AbortCopy(id));
-  REQUIRE(domain.hypervisor.AbortCopy(id));
-  CHECK(domain.hypervisor.FollowCopy(id).error().code == sf::Code::kInternal);
-
-  fs::remove(copy);
-  REQUIRE(domain.hypervisor.BeginThinCopy(id, "vda", copy));
-  REQUIRE(Eventually([&] {
-    const auto progress = domain.hypervisor.FollowCopy(id);
-    REQUIRE(progress);
-    return progress->done;
-  }));
-  CHECK(sf::images::ReadBackingFile(copy).value() == base);
-  CHECK(domain.State().power == Power::kOn);
+  REQUIRE(domain.hypervisor.Define(domain.spec.id, domain.Xml()));
+  const auto progress = domain.hypervisor.FollowCopy(domain.spec.id);
+  REQUIRE_FALSE(progress);
+  CHECK(progress.error().code == sf::Code::kConflict);
+  CHECK_THAT(progress.error().message, Contains("not running"));
+  CHECK(domain.hypervisor.AbortCopy(domain.spec.id));
 }
 
 }  // namespace

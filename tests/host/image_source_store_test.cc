@@ -34,15 +34,14 @@ TEST_CASE("ImageSourceStore: the answer of a source is stored with its age", "[h
   CHECK(known->blob.fetched_size == 200);
   CHECK(known->etag == said.etag);
   CHECK((known->age_s >= 5 && known->age_s < 60));
-  CHECK(store.image_sources.FindDigest(store.a).value()->blob.uuid == known->blob.uuid);
-  CHECK_FALSE(store.image_sources.FindDigest(std::string(64, 'b')).value());
+  CHECK_FALSE(store.image_sources.FindUrl("http://other.example/#sha256=" + store.a).value());
 }
 
 TEST_CASE(
     "ImageSourceStore: the node that fetched an image holds it, but not a stored blob like it",
     "[host]") {
   SourceTest store;
-  const BlobId blob = store.image_sources.FindDigest(store.a).value()->blob.uuid;
+  const BlobId blob = store.blobs.List({.sha256 = store.a})->at(0).blob.uuid;
   const BlobLocation cached{store.n2, 101, std::string(64, 'e')};
   REQUIRE(store.artifacts.RecordFetched(store.kUrl, BlobOf('a'), "", cached));
   auto holders = store.image_sources.Holders(blob).value();
@@ -61,7 +60,7 @@ TEST_CASE(
 TEST_CASE("ImageSourceStore: only nodes that reported the digest of their file are holders",
           "[host]") {
   SourceTest store;
-  const BlobId blob = store.image_sources.FindDigest(store.a).value()->blob.uuid;
+  const BlobId blob = store.blobs.List({.sha256 = store.a})->at(0).blob.uuid;
   const auto held = [&](const NodeId& node, const store::HeldFiles& files) {
     REQUIRE(store.blobs.RecordHeld(node, [&] { return Result<store::HeldFiles>(files); }));
   };

@@ -192,7 +192,7 @@ TEST_CASE("PictureReader: a node reads its own tasks, and not those of others", 
   CHECK(reader.Read().tasks == Tasks());
 
   REQUIRE(store.snapshots.Request(store.Get(id), {"vda"}));
-  CHECK(reader.Read().tasks.snapshots == std::set{id});
+  CHECK(reader.Read().tasks.snapshots.at(id).is_scheduled == false);
   REQUIRE(store.snapshots.Fail(id, "no room"));
   REQUIRE(store.instances.RecordAgent(id, {"ready", 1, 1}));
   const auto operation =

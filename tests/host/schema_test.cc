@@ -80,10 +80,10 @@ TEST_CASE("Migrate: a schema_version up to the limit is used, and one above it i
     REQUIRE(database.Execute("INSERT INTO schema_version VALUES (?, 0)", version));
     return Migrate(database);
   };
-  const auto newer = pretend(26);
+  const auto newer = pretend(27);
   REQUIRE(newer);
   CHECK(newer->to == NewestStep());
-  const auto too_new = pretend(27);
+  const auto too_new = pretend(28);
   REQUIRE_FALSE(too_new);
   CHECK(too_new.error().code == Code::kConflict);
   CHECK_THAT(too_new.error().message, Contains("upgrade this sf-node"));
@@ -250,7 +250,7 @@ TEST_CASE("Migrate: an instance of schema 37 has no undo, and its snapshot no na
   }));
   CHECK(Migrate(store.database).value().from == 37);
   const sf::Instance box = store.instances.Find(sf::InstanceId("old")).value();
-  CHECK(box.undo.instance.empty());
+  CHECK(box.undo_until == 0);
   CHECK(GuestIdOf(box) == box.uuid);
   CHECK(store.snapshots.List(box).value().size() == 1);
   CHECK(store.named_snapshots.List(box).value().empty());

@@ -6,6 +6,10 @@
 
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/backup/revive.h"
+#include "node/commands/notify.h"
+#include "node/daemon/settings.h"
+#include "node/notify/channels.h"
 #include "node/store/revival.h"
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
@@ -38,13 +42,14 @@ constexpr Fates kFates[] = {{"architecture", kBackup, kBackup, kBackup, kBackup}
                             {"mesh_encryption", kBackup, kBackup, kBackup, kNone},
                             {"backup_schedule", kPresent, kBackup, kBackup, kBackup},
                             {"authority", kPresent, kBackup, kBackup, kBackup},
-                            {"notifications", kPresent, kBackup, kBackup, kNone},
+                            {"notifications", kPresent, kBackup, kBackup, kBackup},
                             {"gossip_keys", kPresent, kBackup, kBackup, kNone},
                             {"token_secret", kPresent, kBackup, kBackup, kNone},
                             {"rotation", kPresent, kNone, kNone, kNone},
                             {"token_secret_spare", kPresent, kNone, kNone, kNone},
                             {"authority_spare", kPresent, kNone, kNone, kNone},
                             {"expiry_pause", kPresent, kNone, kNone, kNone},
+                            {"clock_confirmed_at", kPresent, kNone, kNone, kNone},
                             {"held_addresses", kPresent, kNone, kNone, kNone},
                             {"database_hosts", kPresent, kPresent, kNone, kNone},
                             {"database_clients", kPresent, kPresent, kNone, kNone},
@@ -88,6 +93,7 @@ class RestoreBed {
                   options_.user,
                   options_.password,
                   options_.database};
+    config.database_connections = 4;
     config.storage_path = directory_.path();
     config.guest_architecture = Architecture::kAmd64;
   }
@@ -159,6 +165,58 @@ TEST_CASE("Settings: each has its fate in a restore and in a recovery", "[host]"
     expected["held_addresses"] = "all";
     CHECK(bed.Settings() == expected);
   }
+}
+
+TEST_CASE("Recovery: it revokes the keys on the old machines, and no others", "[host]") {
+  const RestoreBed lost, bed;
+  lost.Store({{"id", "c1"}});
+  const auto old = OpenStore(lost.config);
+  REQUIRE(old->nodes.Register({.name = NodeId("n1"),
+                               .ip = "10.0.0.1",
+                               .fqdn = "n1",
+                               .zone = "z",
+                               .release = "1",
+                               .limit = {},
+                               .used = {}}));
+  REQUIRE(old->database.Execute("UPDATE nodes SET state = 'stopped', heartbeat = 0"));
+  REQUIRE(
+      old->database.Execute("INSERT IGNORE INTO namespaces (name, state, metadata, updated_at)"
+                            " VALUES ('system', 'created', '{}', 0)"));
+  // Older releases left `made_on` null.
+  REQUIRE(old->database.Execute(
+      "INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on) VALUES"
+      " ('system', 'root-n1', 'h', '1', 'n1'), ('system', 'ann-n1', 'h', '2', NULL),"
+      " ('system', 'laptop', 'h', '3', NULL), ('system', 'ci-n1', 'h', '4', '')"));
+  const std::string file = lost.config.storage_path / "backup";
+  REQUIRE(TakeBackup(lost.config, file));
+
+  const auto revived = Revive(bed.config, {.backup = file, .head = {}, .files = {}, .options = {}});
+  INFO((revived ? "" : revived.error().message));
+  REQUIRE(revived);
+  CHECK(OpenStore(bed.config)->namespaces.Find(kSystemNamespace).value().key_names ==
+        std::vector<std::string>{"ci-n1", "laptop"});
+}
+
+TEST_CASE("Recovery: it keeps the webhook, and pauses the heartbeat until it is resumed",
+          "[host]") {
+  const RestoreBed lost, bed;
+  // Release 0.7.0 wrote this.
+  lost.Store(
+      {{"id", "c1"},
+       {"notifications", R"({"format":"slack","from":"","heartbeat":"http://localhost/beat",)"
+                         R"("recipients":[],"smtp_password":"","smtp_url":"","smtp_user":"",)"
+                         R"("webhook":"http://localhost/hook"})"}});
+  const std::string file = lost.config.storage_path / "backup";
+  REQUIRE(TakeBackup(lost.config, file));
+  REQUIRE(Revive(bed.config, {.backup = file, .head = {}, .files = {}, .options = {}}));
+  const auto targets = [&] { return notify::DecodeTargets(bed.Settings().at("notifications")); };
+  CHECK(targets().webhook.url == "http://localhost/hook");
+  CHECK(targets().heartbeat.empty());
+
+  REQUIRE(Notify(bed.config, {.webhook = "none"}));
+  REQUIRE(Notify(bed.config, {.heartbeat = "resume"}));
+  CHECK(targets().heartbeat == "http://localhost/beat");
+  CHECK(targets().paused_heartbeat.empty());
 }
 
 TEST_CASE("Settings: a restore drops an unfinished encryption of the mesh", "[host]") {

@@ -98,7 +98,7 @@ TEST_CASE("NodeStore: what instances use is summed up per node", "[host]") {
   CHECK(nodes[0].used.disk_gb == 4);
   CHECK(nodes[1].name == NodeId("n2"));
   CHECK(nodes[1].used.cpus == 0);
-  const auto bare = store::SelectNodes(store.database, /*with_use=*/false).value();
+  const auto bare = store.nodes.ListWithoutUse().value();
   REQUIRE(bare.size() == 2);
   CHECK(bare[0].used.cpus == 0);
   CHECK(bare[0].limit.cpus == 8);

@@ -66,7 +66,7 @@ struct TestStore : store::Store {
   const NodeId n1{"n1"};
 
   explicit TestStore(Capacity room = {1000, 1'000'000, 1'000'000},
-                     store::PortRange console_ports = {})
+                     store::ConsolePorts console_ports = {})
       : Store(SharedMariaDb().FreshDatabase(), NodeId("n1"), console_ports) {
     REQUIRE(store::Migrate(database));
     REQUIRE(namespaces.Create(web, std::nullopt));

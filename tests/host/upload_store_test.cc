@@ -6,6 +6,7 @@
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
 #include "tests/images/test_directory.h"
+#include "tests/trusted_time.h"
 
 namespace {
 
@@ -33,9 +34,11 @@ TEST_CASE("UploadStore: concurrent calls cannot exceed the limit of a namespace"
 TEST_CASE("ReapUploads: an upload that was idle for a day is deleted, with its row", "[host]") {
   TestStore store;
   TestDirectory directory;
-  images::UploadFiles files(directory / "uploads", {}, [](std::uint64_t) {});
+  images::UploadFiles files(directory / "uploads", {}, [](const std::string&, std::uint64_t) {});
   REQUIRE(files.Recover());
-  const auto reap = [&] { REQUIRE(reconcile::ReapUploads(store.n1, store.uploads, files)); };
+  const auto reap = [&] {
+    REQUIRE(reconcile::ReapUploads(store.n1, store.uploads, files, TrustedTimes::Now()));
+  };
   const auto age = [&](const std::string& uuid, std::chrono::hours hours) {
     const auto then = std::filesystem::file_time_type::clock::now() - hours;
     std::filesystem::last_write_time(directory / ("uploads/" + uuid), then);

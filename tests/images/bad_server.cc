@@ -168,8 +168,7 @@ void BadServer::Answer(int client, const std::string& path, const std::string& h
   std::string more;
   for (const auto& [name, value] : page.headers) more += fmt::format("{}: {}\r\n", name, value);
 
-  const bool same = (!etag.empty() && HeaderOf(head, "If-None-Match") == etag) ||
-                    (!modified.empty() && HeaderOf(head, "If-Modified-Since") == modified);
+  const bool same = !etag.empty() && HeaderOf(head, "If-None-Match") == etag;
   if (same) return Send(client, "HTTP/1.1 304 Not Modified\r\n" + more + "\r\n");
 
   int status = page.status;

@@ -45,7 +45,7 @@ TEST_CASE("BlobFiles: a file with the wrong digest leaves nothing behind") {
   BlobScene scene;
   const auto part = scene.blobs.NewPart();
   test::WriteFile(part, "bytes");
-  const auto kept = scene.blobs.Keep(part, std::nullopt, Sha256("others"));
+  const auto kept = scene.blobs.KeepOwn(part, std::nullopt, Sha256("others"));
   REQUIRE_FALSE(kept);
   CHECK(kept.error().code == Code::kCorrupt);
   CHECK(scene.Files().empty());

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "images/config_drive.h"
 
+#include <fmt/ranges.h>
+
+#include "node/base/file.h"
 #include "node/base/text.h"
 #include "node/process/child_process.h"
 #include "tests/catch.h"
@@ -126,6 +129,33 @@ TEST_CASE("ConfigDrive: texts of users arrive unchanged") {
   CHECK((drive.Read("user_data") == *spec.user_data));
 }
 
+TEST_CASE("ConfigDrive: a key is removed in place, also from an entry with several") {
+  const auto key = [](char letter) {
+    return "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + std::string(43, letter) + " who";
+  };
+  ConfigDriveSpec spec = Spec();
+  spec.ssh_keys = {key('A'), key('B') + "\r\n" + key('C'), key('D')};
+  spec.user_data = key('A');
+  const Drive drive(spec);
+  const auto path = drive.directory / "drive.iso";
+  const std::string whole = ReadWhole(path).value();
+  json expected = json::parse(drive.Read("meta_data.json"));
+
+  REQUIRE(RemoveOtherSshKeys(path, fmt::to_string(fmt::join(spec.ssh_keys, "\n"))));
+  CHECK((ReadWhole(path) == whole));
+
+  REQUIRE(RemoveOtherSshKeys(path, key('C') + "\n" + key('D')));
+  expected["public_keys"] = {{"mykey2", key('C') + "\n"}, {"mykey3", key('D') + "\n"}};
+  for (const char* version : {"latest", "2017-02-22"})
+    CHECK(json::parse(drive.Read("meta_data.json", version)) == expected);
+
+  REQUIRE(RemoveOtherSshKeys(path, ""));
+  expected.erase("public_keys");
+  CHECK(json::parse(drive.Read("meta_data.json")) == expected);
+  CHECK(drive.Read("user_data") == key('A'));
+  CHECK(std::filesystem::file_size(path) == whole.size());
+}
+
 TEST_CASE("ConfigDrive: invalid UTF-8 does not throw") {
   ConfigDriveSpec spec = Spec();
   spec.name = "bad \xff\xfe";
@@ -143,7 +173,7 @@ TEST_CASE("ConfigDrive: each NIC has its MAC address, and DHCP, an address or ne
        .ipv4 = "10.1.0.4",
        .prefix = 22,
        .gateway = "10.1.0.1",
-       .dns_server = "192.0.2.53",
+       .dns_servers = {"192.0.2.53", "192.0.2.5"},
        .search_domain = "sf.internal"},
       {.mac = "02:00:00:00:00:03", .dhcp = false, .ipv4 = {}, .gateway = {}}};
   const json network = json::parse(Drive(spec).Read("network_data.json"));
@@ -159,9 +189,10 @@ TEST_CASE("ConfigDrive: each NIC has its MAC address, and DHCP, an address or ne
   CHECK(network["networks"][1]["netmask"] == "255.255.252.0");
   CHECK(network["networks"][1]["routes"][0]["gateway"] == "10.1.0.1");
   CHECK(network["networks"][1]["gateway"] == "10.1.0.1");
-  CHECK(network["networks"][1]["dns_nameservers"] == json::array({"192.0.2.53"}));
+  CHECK(network["networks"][1]["dns_nameservers"] == json::array({"192.0.2.53", "192.0.2.5"}));
   CHECK(network["networks"][1]["dns_search"] == json::array({"sf.internal"}));
-  CHECK(network["services"] == json::array({{{"type", "dns"}, {"address", "192.0.2.53"}}}));
+  CHECK(network["services"] == json::array({{{"type", "dns"}, {"address", "192.0.2.53"}},
+                                            {{"type", "dns"}, {"address", "192.0.2.5"}}}));
 }
 
 TEST_CASE("ConfigDrive: cloudbase-init, nuageinit and Ignition find what they need") {

@@ -230,7 +230,8 @@ TEST_CASE("ImageCache: a server is asked for changes, at most once per check int
   CHECK(!again.fresh);
   CHECK(again.sha256 == first.sha256);
   CHECK(scene.server.Requests("/disk").size() == 2);
-  CHECK(scene.server.Bodies("/disk") == 1);
+  // Only the head tells the date, so the server begins a body that nobody reads.
+  CHECK(scene.server.Bodies("/disk") == (tag == "ETag" ? 1 : 2));
 
   scene.server.Put("/disk", {.body = test::RawDisk(4096, "second"), .headers = {{tag, "\"two\""}}});
   const CachedImage second = Good(scene.Fetch("/disk"));

@@ -84,15 +84,19 @@ TEST_CASE("Scrub: it pauses, continues after a restart, and begins again after 3
     pauses_ms.push_back(time.count());
     return pauses_ms.size() != 2;
   };
-  Scrub(storage).Run(kStart, stop_in_second_file);
+  const auto restart_at = [&](UnixTime now) {
+    Scrub scrub(storage / "scrub.json", std::chrono::days(30), [&] { return auto(files); });
+    REQUIRE(scrub.Run(now, stop_in_second_file));
+  };
+  restart_at(kStart);
   CHECK(pauses_ms == std::vector<std::int64_t>{250, 250});
 
   for (const auto& file : files) OverwriteFirstByte(file);
   for (const UnixTime now : {kStart + 1, kStart + 29 * kDay}) {
-    Scrub(storage).Run(now, stop_in_second_file);
+    restart_at(now);
     CHECK(DamagedFiles(storage) == std::vector{files[1]});
   }
-  Scrub(storage).Run(kStart + 30 * kDay, stop_in_second_file);
+  restart_at(kStart + 30 * kDay);
   CHECK(DamagedFiles(storage) == files);
 }
 

@@ -16,7 +16,7 @@ struct LostScene {
   LostEntry SetAside() const {
     REQUIRE(MakeFolder(storage / "instances" / kUuid, Readable::kByAll));
     REQUIRE(WriteOverlay(storage / "instances" / kUuid / "disk0.qcow2", 1 << 20, std::nullopt));
-    return lost_found.AddInstance(kUuid, "a reason").value();
+    return lost_found.AddInstance(storage / "instances" / kUuid, "a reason").value();
   }
 
   test::TestDirectory storage;
@@ -29,15 +29,13 @@ TEST_CASE_METHOD(LostScene,
   if (GENERATE(false, true)) test::WriteFile(record, R"({"reason":"old","seconds_left":60})");
   REQUIRE(lost_found.Age(std::chrono::days(400)));
   CHECK_FALSE(lost_found.List().at(0).left);
-  CHECK(lost_found.Reclaimable({}) == 0);
 }
 
-TEST_CASE_METHOD(LostScene, "LostFound: an expired instance lasts for a day of uptime") {
-  REQUIRE(lost_found.PutBack(SetAside()));
-  REQUIRE(lost_found.AddExpiredInstance(kUuid));
+TEST_CASE_METHOD(LostScene, "LostFound: an expired instance of 0.7.0 lasts for its uptime") {
+  test::WriteFile(lost_found.PathOf(SetAside()) / "lost.json",
+                  R"({"reason":"its deadline has passed","uptime_left":87000})");
   REQUIRE(lost_found.Age(24h));
   CHECK(LostFound(storage.path()).List().at(0).left == LostFound::kAgePeriod);
-  CHECK(lost_found.Reclaimable({}) > 0);
   REQUIRE(lost_found.Age(LostFound::kAgePeriod));
   CHECK(test::FilesBelow(storage.path()).empty());
 }
@@ -57,16 +55,12 @@ TEST_CASE_METHOD(LostScene, "LostFound: a damaged record deletes nothing") {
   CHECK_FALSE(lost_found.List().at(0).left);
 }
 
-TEST_CASE_METHOD(LostScene, "LostFound: an entry for an undo does not age, and is handed over") {
+TEST_CASE_METHOD(LostScene, "LostFound: an undo of 0.7.0 does not age, and is handed over") {
   constexpr const char* kHeir = "22222222-2222-4222-8222-222222222222";
   CHECK(lost_found.HandOver(kUuid, kHeir).error().code == Code::kNotFound);
-  const LostEntry plain = SetAside();
-  CHECK(lost_found.Reclaimable({}) == 0);
-  REQUIRE(lost_found.PutBack(plain));
-  REQUIRE(lost_found.AddInstance(kUuid, "a reason", /*undo_until=*/1));
+  test::WriteFile(lost_found.PathOf(SetAside()) / "lost.json", R"({"reason":"a","undo_until":1})");
   REQUIRE(lost_found.Age(200h));
   CHECK(lost_found.List().at(0).is_for_undo);
-  CHECK(lost_found.Reclaimable({}) > 0);
   for (int attempt = 0; attempt < 2; ++attempt) REQUIRE(lost_found.HandOver(kUuid, kHeir));
   CHECK(lost_found.List().empty());
   CHECK(ListFolder(storage / "instances" / kHeir).size() == 1);

@@ -17,7 +17,8 @@ struct UploadScene {
   int asked_for_room = 0;
 
   explicit UploadScene(UploadLimits limits = {.max_bytes = 1000})
-      : uploads(directory / "blobs/uploads", limits, [this](std::uint64_t) { ++asked_for_room; }) {
+      : uploads(directory / "blobs/uploads", limits,
+                [this](const std::string&, std::uint64_t) { ++asked_for_room; }) {
     REQUIRE(blobs.Recover());
     REQUIRE(uploads.Recover());
   }

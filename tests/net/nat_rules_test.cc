@@ -38,6 +38,11 @@ TEST_CASE("IsOutdated: a flow that the current rules would translate differently
   CHECK_FALSE(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
   network.published[0].protocol = Protocol::kUdp;
   CHECK(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
+  network.published = {{{100, 200}, At("10.1.0.11").address, {100, 200}}};
+  CHECK_FALSE(inward(At("192.168.20.5", 100), At("10.1.0.11", 100)));
+  CHECK_FALSE(inward(At("192.168.20.5", 200), At("10.1.0.11", 200)));
+  CHECK(inward(At("192.168.20.5", 201), At("10.1.0.11", 201)));
+  CHECK(inward(At("192.168.20.5", 150), At("10.1.0.11", 151)));
   const auto outward = [&](const Endpoint& guest, const Endpoint& seen_from) {
     Flow flow;
     flow.from = guest;

@@ -11,7 +11,7 @@ import uuid
 from collections.abc import Callable, Iterator
 
 from disks import MachineWithDisk
-from machines import SQL, wait_for
+from machines import SQL, storing, wait_for
 from support import disk_images
 
 Work = Callable[["User", str], Iterator[str]]
@@ -28,7 +28,7 @@ def work(function: Work) -> Work:
 def content_of(name: str) -> bytes:
     """Each upload follows from its name, so it can be checked again after each later cut."""
     draw = random.Random(name)
-    return draw.randbytes(draw.randrange(1, 20 << 20))
+    return draw.randbytes(draw.randrange(4096, 20 << 20))
 
 
 class User:
@@ -79,7 +79,7 @@ class User:
         assert self.mark_on(f"{folder}/disk1.qcow2") == mark
 
     def check_upload(self, name: str) -> None:
-        found = self.run(f"sf artifact download {name} /tmp/got-{name} >&2; sha256sum </tmp/got-{name}; rm /tmp/got-*")
+        found = self.run(f"sf image download {name} /tmp/got-{name} >&2; sha256sum </tmp/got-{name}; rm /tmp/got-*")
         assert found.split()[0] == hashlib.sha256(content_of(name)).hexdigest(), name
 
     def add_images(self, tiny: bytes) -> None:
@@ -95,14 +95,14 @@ def row(user: User, name: str) -> Iterator[str]:
 
 @work
 def upload(user: User, name: str) -> Iterator[str]:
-    yield f"sf artifact upload {user.offer(name, content_of(name))} {name} --type other"
+    yield f"sf {storing(user.offer(name, content_of(name)), name)}"
     user.check_upload(name)
 
 
 @work
 def label(user: User, name: str) -> Iterator[str]:
     user.create_marked(name)
-    yield f"sf instance snapshot {name} --device vdc --label {name}"
+    yield f"sf image save {name} {name} --device vdc"
     user.run(f"sf instance delete {name}; {user.creation(name, second_disk=name)}")
     user.check_instance(name, mark=name)
 
@@ -164,7 +164,7 @@ def lost_found(user: User, name: str) -> Iterator[str]:
 
 @work
 def backup(user: User, name: str) -> Iterator[str]:
-    user.run(f"sf artifact upload {user.offer(name, content_of(name))} {name} --type other")
+    user.run(f"sf {storing(user.offer(name, content_of(name)), name)}")
     yield f"sf-node backup --to {BACKUPS}/shakenfist && sf-node backup {BACKUPS}/{name}.backup"
     digest = hashlib.sha256(content_of(name)).hexdigest()
     assert user.run(f"sha256sum <{BACKUPS}/shakenfist/blobs/{digest}").split()[0] == digest

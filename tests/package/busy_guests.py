@@ -39,10 +39,10 @@ def start_guests(node, storage):
     """Each guest is paused until the last one has booted, because busy guests would make the boots slow."""
     names = [f"busy{number}" for number in range(BUSY_CPUS // CPUS_PER_GUEST)]
     does(node, "there is a network and an image", f"""set -e; printf %s '{GUEST}' >/busy.sh
-        sf network create front 10.0.0.0/24; sf artifact upload /tiny.qcow2 tiny""")
+        sf network create front 10.0.0.0/24; sf image add tiny /tiny.qcow2""")
     for count, name in enumerate(names, 1):
         does(node, f"{name} has {CPUS_PER_GUEST} busy CPUs", f"""set -e
-            sf instance create {name} {CPUS_PER_GUEST} 128 -d 1@sf://upload/system/tiny -n front -u /busy.sh \\
+            sf instance create {name} {CPUS_PER_GUEST} 128 -d 1@tiny -n front -u /busy.sh \\
               -p $(hostname)
             until [ $(grep -alF SPINNING={CPUS_PER_GUEST}. {storage}/instances/*/console.log | wc -l) = {count} ]; do
               ((SECONDS < 800)); sleep 2

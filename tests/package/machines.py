@@ -184,6 +184,12 @@ def refuses(what, machine, command, reason, **more):
     check(what, done.returncode != 0 and re.search(reason, done.stderr), f"{command}: {done}")
 
 
+def storing(file, name):
+    """Returns the arguments of sf that store any file under a name. Only --nvram accepts one that is no disk,
+    if it has at least 4 KiB."""
+    return f"image add {name} {file} --nvram"
+
+
 def log_of(machines):
     return "\n".join(f"== {m.name}\n" + m.run("sf-node database; journalctl -u sf-node -n 15 -o cat; journalctl -u sf-database -o cat | grep -v Aborted.conn | tail -n 40").stdout
                      for m in machines if m.is_on())

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sends real packets from the guests, jobs and image downloads of tenants who use no flag for safety: on a new cluster,
-and on one that the previous release has set up. See machines.py.
+and on one that 0.6.0 has set up, where all was open. See machines.py.
 
 The router of the machines' LAN has two web servers: one at its private address, and one at a public address."""
 
@@ -15,8 +15,9 @@ import pytest
 
 from machines import PLAIN_SETUP, Machine, booted, check, comes, does, wait_for
 from rented import enter_namespace, namespaces_restored
+from support import disk_images
 from support.image_server import ImageServer
-from test_upgrade import INSTALL, PREVIOUS, wait_for_release
+from test_upgrade import INSTALL, wait_for_release
 
 pytestmark = pytest.mark.timeout(3600)
 LAN_HOST, PUBLIC_HOST = "10.98.0.1", "198.51.100.80"
@@ -73,20 +74,15 @@ class Site:
         for name in self.targets:
             url = self.url(name, f"/{tenant}")
             if name in self.servers:
-                self.servers[name].offer(f"/{tenant}", tenant.encode())
-            uuid = json.loads(self.run(tenant, f"sf --json artifact cache {url}"))["uuid"]
-            artifact = wait_for(lambda uuid=uuid: self.ended_fetch(tenant, uuid), 120, f"the fetch of {url} ends")
-            if artifact["state"] == "created":
+                self.servers[name].offer(f"/{tenant}", disk_images.raw(tenant.encode()))
+            done = self.machine.run(f"HOME={home_of(tenant)} sf image fetch {url}", seconds=120)
+            if done.returncode == 0:
                 served.add(name)
             else:
-                check(f"the fetch of {url} is refused", "outside the reach" in artifact["error_message"], artifact)
+                check(f"the fetch of {url} is refused", "outside the reach" in done.stderr, done)
         check("only these servers had a request",
               served == {name for name, server in self.servers.items() if server.statuses(f"/{tenant}")})
         return served
-
-    def ended_fetch(self, tenant: str, uuid: str) -> dict | None:
-        artifact = json.loads(self.machine.run(f"HOME={home_of(tenant)} sf --json artifact show {uuid}").stdout)
-        return None if artifact["state"] == "initial" else artifact
 
 
 def home_of(tenant: str) -> str:
@@ -143,7 +139,7 @@ class TestUpgradedCluster:
     @pytest.fixture(scope="class")
     def site(self, set_up: Callable[[str], Site], deb_of: Callable[[str], str], tiny: pathlib.Path) -> Site:
         """Ann has a lab whose group boots from the LAN. Bob, who may reach only the internet, has such an image."""
-        site = set_up(deb_of(PREVIOUS))
+        site = set_up(deb_of("b8dc2f5a"))
         image = site.servers["lan"].offer("/tiny.qcow2", tiny.read_bytes())
         (site.machine.disk / "ann/lab.json").write_text(json.dumps({
             "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}],

@@ -12,7 +12,7 @@ import types
 
 import pytest
 
-from machines import SQL, check, comes, does, log_of, refuses, token_in, wait_for
+from machines import SQL, check, comes, does, log_of, refuses, storing, token_in, wait_for
 from support import manual
 from support.cluster import slow
 
@@ -209,16 +209,16 @@ def test_nodes_leave_without_losing_data(first, second, noted):
     refuses("a machine with an instance does not leave", second, "sf-node clear-host --all", "delete them first")
     does("the instances are deleted", second, "sf instance delete on-first on-second")
     does("the first node is drained", first, "sf --local node drain first && sf --local node list")
-    does("so only the second one gets a file", second, "sf --local artifact upload /etc/hostname only")
-    refuses("a machine with a last copy does not leave", second, "sf-node clear-host --all", "last copy of sf://upload/system/only")
+    does("so only the second one gets a file", second, f"yes second | head -n 1000 >/only; sf --local {storing('/only', 'only')}")
+    refuses("a machine with a last copy does not leave", second, "sf-node clear-host --all", "last copy of sf://label/system/only")
     refuses("nor if that is damaged", second, """
-        truncate -s 1 /srv/shakenfist/blobs/$(sha256sum </etc/hostname | head -c 64)
+        truncate -s 1 /srv/shakenfist/blobs/$(sha256sum </only | head -c 64)
         sf-node verify; sf-node clear-host --all""", "Repair or salvage it")
-    does("an upload repairs it", second, "sf --local artifact upload /etc/hostname only")
+    does("an upload repairs it", second, f"sf --local {storing('/only', 'only')}")
     does("the node still runs", second, "systemctl is-active sf-node && sf node undrain first")
     comes("it gives the file away", second, 'test "$(sf --json node drain second 2>&1)" = "[]"')
     does("then it leaves", second, "sf-node clear-host --all")
-    does("and the file stays", first, "sf --local artifact download only /only && grep second /only")
+    does("and the file stays", first, "sf --local image download only /only && grep second /only")
     wait_for(lambda: sf(first, "node list").stdout.count("second") == 0, 60, "the other node has forgotten it")
     refuses("a token that was used is refused", second, f"sf-node join {noted.token}",
             "was already used by node second")
@@ -268,7 +268,7 @@ def test_a_node_of_the_first_release_is_upgraded(second, deb_of):
     wait_for(lambda: second.run(f"{settings} sf node list").returncode == 0, 60, "it answers as before",
              lambda: second.run("journalctl -u sf-node -n 40 --no-pager").stdout)
     check("the instance has run all the time", pid and second.run(qemu).stdout == pid, second.run(shown).stdout)
-    does("the file is there", second, f"{settings} sf artifact download kept /again && cmp /file /again")
+    does("the file is there", second, f"{settings} sf image download kept /again && cmp /file /again")
     said = does("setup leaves the cluster as it is", second, f"sf-node setup && {settings} sf instance list | grep web1")
     check("and says where to read on", "docs/installation.md" in said, said)
     does("a port is published, which is new", second, f"{settings} sf instance publish web1 443")

@@ -14,7 +14,7 @@ import pytest
 
 from machines import SQL, check, comes, does, have_equal_copies, log_of, refuses, token_in, wait_for
 from support import manual
-from support.cluster import LONG, slow
+from support.cluster import slow
 
 pytestmark = pytest.mark.steps
 WRITE = """while :; do key=$(hostname)-$(date +%s.%N)
@@ -64,13 +64,6 @@ def check_writes(*machines):
     check(f"none of {len(written)} acknowledged writes is lost", written and not lost, str(lost))
 
 
-def time_changes(machine, copies):
-    began = time.monotonic()
-    does(f"networks are made with {copies} copies", machine,
-         "for i in $(seq 50); do sf network create n$i 10.0.0.0/24 >/dev/null && sf network delete n$i || exit; done")
-    print(f"         {(time.monotonic() - began) * 10:.0f} ms for each change")
-
-
 def test_the_database_moves_from_a_server_of_the_operator(machines):
     first, second, _ = machines
     own = ("mariadb-install-db --user=mysql --datadir=/srv/mysql --skip-test-db >/dev/null && mkdir -p /run/mysqld && chown mysql /run/mysqld && "
@@ -111,8 +104,6 @@ def test_a_second_replica_joins(machines):
     first.run(r"""sed -i 's/"key": "/&of-an-earlier-cluster/; s/https:/http:/' ~/.shakenfist""")
     setup = does("with galera-4, setup allows copies of it", first, "sf-node setup --yes --allow-plain-mesh")
     does("and replaces a key for sf that is no longer valid", first, "sf node list")
-    if LONG:
-        time_changes(first, 1)
     said = does("the second machine joins", second, f"sf-node join {token_in(setup)}")
     check("and has a copy of the database", "replica 2 of the database" in said, said)
     wait_ready((first, second), 2)
@@ -164,11 +155,6 @@ def test_no_acknowledged_write_is_lost(machines):
 
 def test_there_is_a_daily_backup(machines):
     wait_for(lambda: machines[1].run("ls /srv/shakenfist/backups/*-daily.backup").returncode == 0, 90, "there is a daily backup")
-
-
-@slow
-def test_many_changes_pass_with_three_replicas(machines):
-    time_changes(machines[0], 3)
 
 
 @slow

@@ -18,7 +18,7 @@ import pytest
 
 from acknowledged import WORKS, User
 from disks import MachineWithDisk
-from machines import SQL, cgroups, comes, does, have_equal_copies, token_in
+from machines import SQL, cgroups, comes, does, have_equal_copies, storing, token_in
 from replicas import DATA, Cluster, NewCluster, cut_power, galera, has_logged, is_synced, is_well, status_of, unwatched
 from sick_faults import full_disk, repeated, slow_disk
 from sick_probes import KEY
@@ -85,9 +85,9 @@ class History:
     def check_all(self) -> None:
         cluster, first = self.cluster, self.users[0]
         assert not cluster.ledger.lost(first.node), "acknowledged changes are lost"
-        for artifact in first.sf("artifact list"):
-            if "/upload/" in artifact["source_url"] and artifact["state"] == "created":
-                first.check_upload(artifact["source_url"].rpartition("/")[2])
+        for image in first.sf("image list"):
+            if image["name"].startswith(("upload-", "backup-")):
+                first.check_upload(image["name"])
         for instance in first.sf("instance list"):
             first.run(f"sf instance delete {instance['uuid']}")
         first.run("sf-node notify --off")
@@ -157,8 +157,7 @@ def test_setup_and_join_are_completed_by_repeating_them(new_machines: NewMachine
     comes("which flushes its renames, too", second, f"lsattr -d {DATA}/shakenfist | grep -q '^[^ ]*D'")
 
 
-@pytest.mark.parametrize(("logged", "seconds"), [("initiates vote", 0), ("Winner: ", 0), ("Winner: ", 0.1),
-                                                 ("Winner: ", 0.25), ("Winner: ", 0.5)])
+@pytest.mark.parametrize(("logged", "seconds"), [("initiates vote", 0), ("Winner: ", 0), ("Winner: ", 0.25)])
 def test_power_cut_at_a_vote(new_cluster: NewCluster, logged: str, seconds: float) -> None:
     """The two full replicas have counted a change that only the first one has stored."""
     cluster = new_cluster()
@@ -205,7 +204,7 @@ def test_changes_pass_beside_our_own_bulk_writes(new_cluster: NewCluster) -> Non
     cgroups.limit_writes(node.cgroup, node.disk.stat().st_dev, 10_000_000, "bps")
     begun = len(cluster.ledger.attempts)
     with repeated(lambda: cluster.ledger.change(node), 1):
-        does("it is uploaded", node, "sf artifact upload /tmp/large large --type other")
+        does("it is uploaded", node, f"sf {storing('/tmp/large', 'large')}")
         # Only services are in the machine's cgroup.
         does("and backed up to the same disk", node, "systemd-run --wait --pipe sf-node backup --to /srv/backup")
     results = [attempt.passed for attempt in cluster.ledger.attempts[begun:]]

@@ -11,6 +11,13 @@ import unittest
 from support.cluster import BUILD, ROOT
 
 
+def absolute_library_paths(program: pathlib.Path) -> list[str]:
+    """Somebody who can write there could replace a library of a program that root runs."""
+    facts = subprocess.check_output(["env", "LC_ALL=C", "readelf", "--dynamic", program], text=True)
+    paths = ":".join(re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", facts))
+    return [path for path in paths.split(":") if path and not path.startswith("$ORIGIN")]
+
+
 class PlainCommands(unittest.TestCase):
     def test_ctest_lists_each_directory_of_tests(self) -> None:
         listed = re.findall(r"#\d+: (\w+)", subprocess.check_output(["ctest", "--test-dir", BUILD, "-N"], text=True))
@@ -27,6 +34,8 @@ class PlainCommands(unittest.TestCase):
         for name in ("sf", "sf-node"):
             self.assertEqual(name, subprocess.check_output([prefix / "bin" / name, "--version"], text=True).split()[0])
         self.assertTrue(os.access(prefix / "libexec/shakenfist/sf-services", os.X_OK))
+        for program in ("bin/sf", "bin/sf-node", "libexec/shakenfist/sf-services"):
+            self.assertEqual([], absolute_library_paths(prefix / program))
         units = "".join(path.read_text() for path in (prefix / "lib/systemd").rglob("*") if path.is_file())
         named = set(re.findall(r"/(\w+/(?:bin/sf|libexec/shakenfist)[\w/-]*)", units))
         self.assertIn("cloud/bin/sf-node", named)

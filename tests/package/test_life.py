@@ -4,13 +4,12 @@ See machines.py.
 
 After each step all copies of the database are equal, each acknowledged write is there unless a command
 announced its loss, and each disk that nobody deleted is in its instance or set aside. The operator types only
-what docs/failures.md names. Every third seed begins with release 0.1.0.
+what docs/failures.md names.
 """
 
 import itertools
 import json
 import os
-import shutil
 import threading
 from random import Random
 
@@ -28,7 +27,7 @@ SF = "SHAKENFIST_KEY=for-all-machines timeout 60 sf"  # A restore takes away the
 class Life:
     def __init__(self, machines, seed):
         self.machines, self.seed, self.random = machines, seed, Random(seed)
-        self.members, self.old = [], seed % 3 == 0
+        self.members = []
         self.acknowledged, self.announced = [], set()
         self.disks = {}  # Maps each instance to its machine and the inode of its disk.
         self.names = (f"box{number}" for number in itertools.count())
@@ -93,8 +92,6 @@ class Life:
 
     def leave(self):
         machine = self.random.choice(self.members)
-        if self.old and machine is self.machines[0]:
-            self.upgrade()  # The old release would send later machines to this one's database.
         for instance in json.loads(self.sf("--json instance list")):
             if instance["node"] == machine.name:
                 self.disks.pop(instance["uuid"], None)
@@ -113,15 +110,14 @@ class Life:
         """A machine is given up, and returns nevertheless."""
         lost = self.random.choice(self.copies())
         lost.cut_power()
-        self.sf(f"node delete {lost.name}")
+        self.sf(f"node delete {lost.name} --force")
         if len(self.members) < len(self.machines):
             self.join()
         self.add_copy([each for each in self.members if each is not lost])
         lost.boot()
         self.wait(lambda: not (lost.disk / "shakenfist/database/ibdata1").exists(), "its copy is removed")
-        if not self.old:
-            self.wait(lambda: (lost.disk / "shakenfist/storage_refused").exists(), "its daemon is refused")
-            self.type(lost, "sf-node clear-host && systemctl start sf-node", patient=True)
+        self.wait(lambda: (lost.disk / "shakenfist/storage_refused").exists(), "its daemon is refused")
+        self.type(lost, "sf-node clear-host && systemctl start sf-node", patient=True)
 
     def switch_off(self, how):
         off = self.random.sample(self.members, self.random.randint(1, len(self.members)))
@@ -180,17 +176,7 @@ class Life:
         for machine in self.members:
             self.type(machine, "systemctl start sf-node")
         for name in self.nodes().keys() - {each.name for each in self.members}:
-            self.sf(f"node delete {name}")
-
-    def upgrade(self):
-        for command in ("systemctl stop sf-node", "dpkg -i /this.deb", "systemctl is-enabled -q sf-node || exit 0;"
-                        " systemctl start sf-node"):
-            for machine in self.random.sample(self.machines, len(self.machines)):
-                self.type(machine, command)
-        for machine in self.copies():
-            self.type(machine, "systemctl restart sf-database")
-            self.type(machine, "sf-node database", patient=True)
-        self.old = False
+            self.sf(f"node delete {name} --force")
 
     # ---- rules -----------------------------------------------------------------------------------
 
@@ -221,20 +207,15 @@ class Life:
             return set(self.acknowledged) - self.announced - set(json.loads(stored))
 
     def choose(self):
-        """The faults of the old release are known, so it only grows and shrinks."""
         steps = [self.join] * (len(self.members) < 4) + [self.leave] * (len(self.members) > 2)
-        if self.old:
-            return self.random.choice([*steps, self.upgrade])
         steps += [self.replace] * (len(self.members) > 2)
         return self.random.choice([*steps, self.reboot, self.power_cut, self.full_disk, self.recover, self.restore])
 
 
 @pytest.fixture(scope="module")
-def life(boot, deb_of):
+def life(boot):
     made = Life(boot("first", "second", "third", "fourth",
                      without=("mariadb.service", "containerd.service", "docker.service", "docker.socket")), SEED)
-    for machine in made.machines if made.old else ():
-        shutil.copy(deb_of("ebc1711"), machine.disk / "old.deb")
     yield made
     made.ended.set()
 
@@ -242,10 +223,10 @@ def life(boot, deb_of):
 def test_setup_makes_the_first_node(life):
     for machine in life.machines:
         life.type(machine, "echo SHUTDOWN_TIMEOUT=1 >/etc/default/libvirt-guests;"
-                  f"rm -rf /etc/shakenfist; dpkg -i {'/srv/old.deb' if life.old else '/this.deb'}")
+                  "rm -rf /etc/shakenfist; dpkg -i /this.deb")
     first = life.machines[0]
-    flags = "--yes" if life.old else "--yes --allow-plain-mesh"
-    life.type(first, f"sf-node setup {flags} && SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
+    life.type(first, "sf-node setup --yes --allow-plain-mesh &&"
+              " SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
     life.members.append(first)
     threading.Thread(target=life.write, daemon=True).start()
 

@@ -12,14 +12,14 @@ import pytest
 from support.cluster import ROOT
 
 STAGES = """
-stage_table() { echo functional - hosts; }
+stage_table() { echo functional run,ci - hosts; }
 needs() { echo hosts; }
 prepare() { true; }
 build() { true; }
 make_guests() { true; }
 lanes() { echo 2; }
 """
-CASE = "import os, time, unittest, pytest\nclass A(unittest.TestCase):\n  {}\n"
+CASE = "import os, time, unittest, pytest\npytestmark = pytest.mark.core\nclass A(unittest.TestCase):\n  {}\n"
 GOOD = CASE.format("def test(self): pass")
 MODULE = "tests/functional/api/test_b.py"
 STEPS = """import pytest
@@ -28,6 +28,19 @@ def test_one(): pass
 def test_two(): pass
 def test_three(): assert False
 def test_four(): pass
+"""
+TIERS = """import pathlib
+from support.cluster import alone, core, gate, slow
+def test_plain(): pathlib.Path("ran-plain").touch()
+@core
+class TestCore:
+    def test_core(self): pathlib.Path("ran-core").touch()
+    @gate
+    def test_gate(self): pathlib.Path("ran-gate").touch()
+    @slow
+    def test_slow(self): pathlib.Path("ran-slow").touch()
+    @alone
+    def test_alone(self): pathlib.Path("ran-alone").touch()
 """
 
 
@@ -39,7 +52,6 @@ def checkout(root, tmp_path, monkeypatch):
     shutil.copy(ROOT / ".pytest.ini", ".")
     runner = pathlib.Path("tests/run")
     runner.write_text(runner.read_text().replace('\nmain "$@"', f'{STAGES}main "$@"'))
-    pathlib.Path("tests/tiers").write_text("tier run 9\nfunctional.api.test_a 1\nfunctional.api.test_b 1\n")
     pathlib.Path("tests/functional/api/test_a.py").write_text(GOOD)
 
 
@@ -54,6 +66,13 @@ def test_a_run_counts_its_cases_and_writes_their_durations():
     status, said = run(GOOD)
     assert (status, said.splitlines()[-1]) == (0, "2 passed, 0 failed")
     assert re.fullmatch(r"(functional\.api\.test_[ab] +\d+\n){2}", pathlib.Path("build/tests/durations").read_text())
+    assert re.search(r"The slowest.*\n  functional\.api\.test_[ab] ", said)
+
+
+def test_the_marks_of_a_case_decide_where_it_runs():
+    for words, expected in (("", "core"), ("--ci", "plain"), ("--only functional", "alone core gate plain")):
+        status, said = run(TIERS, f"rm -f ran-*; tests/run {words}")
+        assert (status, sorted(path.name[4:] for path in pathlib.Path().glob("ran-*"))) == (0, expected.split()), said
 
 
 @pytest.mark.parametrize("code, cause", [
@@ -69,7 +88,7 @@ def test_a_run_fails_with_the_cause_and_the_module(code, cause):
 
 
 def test_an_empty_selection_fails():
-    status, said = run("")
+    status, said = run("", "tests/run --only functional.api.test_b")
     assert status == 1 and "there is no test api.test_b" in said, said
     status, said = run(CASE.format("def test(self): self.skipTest('')"), "tests/run --only functional.test_b")
     assert status == 1 and "none of the chosen cases has run" in said, said
@@ -84,3 +103,9 @@ def test_a_step_follows_the_earlier_ones_and_a_failure_ends_them():
     for choice, outcome in (("::test_two", " 2 passed in"), ("", " 1 failed, 2 passed, 1 skipped in"),
                             (" --last-failed", " 1 failed, 2 passed")):
         assert outcome in run(STEPS, f"pytest-3 {MODULE}{choice}")[1]
+
+
+def test_a_slow_step_runs_only_on_request():
+    steps = STEPS.replace("def test_three", "@pytest.mark.slow\ndef test_three")
+    assert " 3 passed, 1 skipped in" in run(steps, f"pytest-3 {MODULE}")[1]
+    assert " 1 failed, 2 passed, 1 skipped in" in run(steps, f"SF_LONG=1 pytest-3 {MODULE}")[1]

@@ -35,7 +35,7 @@ def readme_session():
 
 
 def firewall_routes_and_mounts():
-    """Without the route to the hosts, which comes with their link."""
+    """Without the routes to the hosts and the floating addresses, which end with their link."""
     script = "nft list ruleset; ip rule; sysctl net.ipv4.ip_forward; ip route | grep -v sf-bed-; findmnt -R /run/netns"
     return subprocess.check_output(["sh", "-ec", script], text=True)
 
@@ -96,7 +96,9 @@ def own_namespaces(root):
 @pytest.fixture(scope="module")
 def user(own_namespaces):
     with (tempfile.TemporaryDirectory() as home, tempfile.TemporaryDirectory() as www,
-          outside.internet(pathlib.Path(www))):
+          outside.internet(pathlib.Path(www)), socket.create_server(("127.0.0.1", 13000))):
+        # This machine already uses the default port and the default floating addresses.
+        subprocess.run(["ip", "route", "add", "192.168.20.0/23", "via", outside.SERVER], check=True)
         newcomer = Newcomer(home, www)
         yield newcomer
         subprocess.run([ROOT / "vagrant/quickstart", "--stop"], env=newcomer.environment,
@@ -110,6 +112,7 @@ def test_the_quickstart_prints_what_the_readme_shows(user):
     assert "sudo" not in said
     assert manual.misfits(user.shown[user.quickstart], said, figures=False) == []
     assert "GuestsEmulated" not in user.shell("sf --json status || test $? = 1")
+    assert "http://localhost:13001/ui" in said and "has a route to 192.168.22.0/24" in said
     assert "KVM" in user.shell(re.search("sf-node on a node: +(.*)", said)[1] + " || test $? = 1")
 
 
@@ -121,6 +124,18 @@ def test_the_next_commands_work(user):
     user.shell(user.create)
     assert re.search(r"(?s)quickstart-1.*quickstart-2.*web1", user.shell(user.list_instances))
     assert "quickstart-2" in user.shell("vagrant/quickstart --status")
+
+
+def test_the_page_is_on_the_loopback_only(user):
+    assert "<title>" in user.shell("curl -sSf http://localhost:13001/ui")
+    assert re.fullmatch(r"127\.0\.0\.1:13001\n", user.shell("ss -Htln sport = :13001 | awk '{ print $4 }'"))
+
+
+def test_a_floating_address_answers_this_machine(user):
+    address = user.shell("sf instance float web1 --ports 22 2>/dev/null").strip()
+    assert address.startswith("192.168.22.")
+    wait_for(lambda: "SSH-2.0" in user.shell(f"socat -T 5 -u TCP:{address}:22,connect-timeout=5 - | head -n 1"), 300,
+             "the guest's SSH server answers")
 
 
 def test_another_namespace_can_run_a_job(user):
@@ -176,5 +191,6 @@ def test_stop_leaves_nothing(user):
     user.shell(f"SF_HOSTS_DIR={BED} tests/hosts/hosts uplink on")  # so that --stop must end it
     user.shell("vagrant/quickstart --stop")
     assert machine_state() == user.state
+    assert user.shell("ss -Htln sport = :13001; ip route show 192.168.22.0/24") == ""
     wait_for(lambda: processes() == user.processes, 120, "the quickstart's processes have ended", processes)
     assert not (user.home / ".shakenfist").exists()

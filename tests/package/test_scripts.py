@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from support.cluster import ROOT, SF
+from support.cluster import PREVIOUS, ROOT, SF
 
 pytestmark = [pytest.mark.usefixtures("root"), pytest.mark.timeout(4 * 3600)]
 
@@ -34,15 +34,15 @@ def test_restarts(network, deb, tiny):
 
 
 def test_rolling_upgrade(deb, deb_of, tiny):
-    run("restarts", deb, "lan", "--first", deb_of("b8dc2f5a"), "--steps", "go_back", "upgrade")
+    run("restarts", deb, "lan", "--first", deb_of(PREVIOUS), "--steps", "go_back", "upgrade")
 
 
 def test_line_after_an_upgrade(deb, deb_of, tiny):
     run("line", deb, deb_of("ebc1711"))
 
 
-def test_rotation(deb, deb_of):
-    run("rotation", deb, deb_of("5172b2d"))
+def test_rotation(deb):
+    run("rotation", deb)
 
 
 @pytest.mark.skipif(platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm", reason="needs Debian 12")

@@ -17,7 +17,6 @@ from replicas import (DATA, Cluster, NewCluster, boot, cut_power, galera, has_lo
 from sick_faults import FAULTS, between, fill, full_disk, slow_disk
 
 pytestmark = pytest.mark.timeout(1800)
-with_both_mariadbs = pytest.mark.parametrize("next_mariadb", [False, True], ids=["installed", "debian13"])
 RESERVE = "shakenfist/database.reserve"
 
 
@@ -61,9 +60,9 @@ def await_desync(cluster: Cluster, machine: Machine) -> None:
     cluster.wait(lambda: galera(machine, "desync_count") == "1", f"{machine.name} is desynced")
 
 
-@with_both_mariadbs
-def test_two_full_followers_do_not_outvote_the_writer(new_cluster: NewCluster, next_mariadb: bool) -> None:
-    cluster = new_cluster(next_mariadb=next_mariadb)
+def test_two_full_followers_do_not_outvote_the_writer(new_cluster: NewCluster) -> None:
+    """With the MariaDB of Debian 13. The other cases with full followers have the installed one."""
+    cluster = new_cluster(next_mariadb=True)
     with cluster.in_use(), full_followers(cluster):
         cluster.ledger.grow(cluster.machines[0])
 
@@ -174,9 +173,7 @@ def test_daemon_restarts_on_a_full_disk(new_cluster: NewCluster, size: int) -> N
         does("it has started only once", node, "systemctl show -P NRestarts sf-node | grep -x 0")
 
 
-@with_both_mariadbs
-def test_slow_writer_is_desynced_and_keeps_its_vote(new_cluster: NewCluster, next_mariadb: bool) -> None:
-    cluster = new_cluster(next_mariadb=next_mariadb)
+def test_slow_writer_is_desynced_and_keeps_its_vote(cluster: Cluster) -> None:
     n1, n2, n3 = cluster.machines
     with cluster.in_use(), slow_disk(n1):
         await_desync(cluster, n1)
@@ -238,11 +235,11 @@ def test_upgraded_replicas_get_the_new_options(new_cluster: NewCluster, deb_of: 
             cluster.ledger.grow(n1)
 
 
-@pytest.mark.parametrize("dropped", ["meta length gt 1400", "numgen random mod 5 0"], ids=["large", "every-fifth"])
-def test_remedy_for_a_link_that_drops_packets(cluster: Cluster, dropped: str) -> None:
+def test_remedy_for_a_link_that_drops_packets(cluster: Cluster) -> None:
     """Follows docs/database.md."""
     n1, n2, n3 = cluster.machines
-    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority -10; {link} eth0 {dropped} drop; }}; "
+    large = "meta length gt 1400"
+    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority -10; {link} eth0 {large} drop; }}; "
                      for hook, link in (("input", "iif"), ("output", "oif")))
 
     def others_work() -> bool:

@@ -69,7 +69,7 @@ def test_the_old_release_runs_an_instance_and_a_group(machines: list[Machine]) -
 def test_sf_upgrade_refuses_and_prints_the_steps(machines: list[Machine]) -> None:
     first = machines[0]
     refuses("it names the old nodes", first, f"/new/usr/bin/sf-upgrade /this.deb {first.address}",
-            r"(?s)needs 0\.6\.0 or later.*first \(0\.1\.0.*second.*third.*systemctl stop sf-node")
+            r"(?s)needs 0\.7\.0 or later.*first \(0\.1\.0.*second.*third.*systemctl stop sf-node")
 
 
 def test_a_new_daemon_does_not_start_beside_the_old_ones(machines: list[Machine]) -> None:

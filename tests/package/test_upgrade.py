@@ -1,21 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Upgrades a node that `setup` of the previous release has made, and goes back. See machines.py.
-SF_RELEASE names the commit of an older release, to which no node can go back."""
+"""Upgrades a node that `setup` of the previous release has made, and goes back. See machines.py."""
 
 import json
-import os
 import re
 import shutil
 
 import pytest
 
-from machines import check, comes, does, wait_for
-from support.cluster import ROOT
+from machines import PLAIN_SETUP, SQL, check, comes, does, wait_for
+from support.cluster import PREVIOUS, ROOT
 
 pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
-PREVIOUS = "b8dc2f5a"
-RELEASE = os.environ.get("SF_RELEASE", PREVIOUS)
-with_files = pytest.mark.skipif(RELEASE in ("ebc1711", "11c2b25"), reason="this release lacks some kinds of files")
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install"
 QEMU = "pgrep --oldest qemu-system"
 URL = "http://127.0.0.1:8000"
@@ -102,9 +97,11 @@ class OldFiles:
         self.does("both are off, and the UEFI variables have a mark", f"""
             sf instance stop stopped; sf instance consoledelete stopped; cd {folder_of(self.machine, "uefi")}
             echo own variables | dd of=nvram.fd bs=1 seek={UNUSED_BY_UEFI} conv=notrunc""")
-        for device, words in (("vda", "stopped --thin"), ("vdc", "stopped --device vdc"), ("nvram", "uefi --all")):
-            taken = json.loads(self.does(f"it takes a snapshot of {device}", f"sf --json instance snapshot {words}"))
-            self.snapshots[device], = (f"sf://blob/{one['blob_uuid']}" for one in taken if one["device"] == device)
+        for device, flags in (("vda", "--thin"), ("vdc", "--device vdc")):
+            self.snapshots[device] = f"saved-{device}"
+            self.does(f"it saves {device}", f"sf image save saved-{device} stopped {flags}")
+        self.snapshots["nvram"] = "label:variables"
+        self.does("and the variables", f'sf image add variables {folder_of(self.machine, "uefi")}/nvram.fd --nvram')
 
     def restore(self):
         self.does("the old backup is restored",
@@ -139,7 +136,7 @@ class OldFiles:
                       f"qemu-img compare -U /srv/originals/{name} {folder}/disk{position}.qcow2")
         self.does("it is deleted", "sf instance delete all")
         self.does("the uploads come back byte for byte", """cd $(mktemp -d)
-            sf artifact download uploaded uploaded; cmp uploaded /srv/originals/uploaded
+            sf image download uploaded uploaded; cmp uploaded /srv/originals/uploaded
             sf image download named named; cmp named /srv/originals/named""")
         self.does("so does the disk in lost-found", """cd $(mktemp -d)
             sf-node lost-found export system/lost lost; qemu-img compare lost /srv/originals/lost""")
@@ -159,7 +156,7 @@ class OldFiles:
 
 @pytest.fixture(scope="module")
 def machine(boot, deb_of, tiny):
-    return boot("first", files={"old.deb": deb_of(RELEASE), "tiny.qcow2": tiny})[0]
+    return boot("first", files={"old.deb": deb_of(PREVIOUS), "tiny.qcow2": tiny})[0]
 
 
 @pytest.fixture(scope="module")
@@ -169,32 +166,31 @@ def files(machine):
 
 def test_the_old_release_makes_a_node_with_an_instance(machine):
     does("the instance runs", machine, f"""set -e; rm -rf /etc/shakenfist
-        {INSTALL} /old.deb; sf-node setup --yes
+        {INSTALL} /old.deb; {PLAIN_SETUP}
         sf network create front 10.0.0.0/24; sf instance create kept 1 128 -d 1 -n front; {QEMU} >/srv/qemu.pid""")
 
 
-@with_files
 def test_it_stores_files_of_every_kind(files):
-    files.store(ROOT / "build" / RELEASE / "templates")
+    files.store(ROOT / "build" / PREVIOUS / "templates")
 
 
-def test_the_upgrade_begins_with_a_backup(machine):
+def test_the_upgrade_begins_with_a_backup_if_it_changes_the_schema(machine):
+    steps = f"{SQL} -Ne 'SELECT COUNT(*) FROM schema_steps'"
+    before = does("the schema has steps", machine, steps)
     install(machine, "/this.deb")
-    does("the backup exists", machine, "ls /srv/shakenfist/backups/*-before-schema-*.backup")
+    has_backup = machine.run("ls /srv/shakenfist/backups/*-before-schema-*.backup").returncode == 0
+    assert has_backup == (does("and has them afterwards", machine, steps) != before)
 
 
-@with_files
 def test_the_new_release_uses_the_old_files(files):
     files.use()
 
 
-@pytest.mark.skipif(RELEASE != PREVIOUS, reason="a node can only go back to the previous release")
 def test_the_node_goes_back_and_is_upgraded_again(machine):
     old = install(machine, "--allow-downgrades /old.deb")
     assert install(machine, "/this.deb") != old
 
 
-@with_files
 def test_the_old_backup_is_restored(files):
     files.use_backup()
 

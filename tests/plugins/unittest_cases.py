@@ -14,9 +14,6 @@ def pytest_make_collect_report() -> Generator:
 
 
 def pytest_itemcollected(item: pytest.Function) -> None:
-    def has(mark: str) -> bool:
-        return any(getattr(holder, mark, False) is True for holder in (item.cls, item.function))
-
     def add_subtest(case: unittest.TestCase, subtest: unittest.TestCase, error: tuple | None) -> None:
         if error:
             error[1].add_note(f"in the subtest{subtest.id().removeprefix(case.id())}")
@@ -24,8 +21,6 @@ def pytest_itemcollected(item: pytest.Function) -> None:
 
     # The item is unittest's result object. With pytest-subtests, --last-failed would forget a failed subtest.
     item.addSubTest, item.failfast = add_subtest, True
-    if has("alone") and not has("__unittest_skip__"):  # A skipped case would set up its class for nothing.
-        item.add_marker("alone")
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -10,7 +10,7 @@ namespace sf::sim {
 namespace {
 
 constexpr std::uint16_t kPort = 13002;
-constexpr std::size_t kSeeds = 3;
+constexpr std::size_t kSeedMembers = 3;
 constexpr std::size_t kOverheard = 256;
 
 }  // namespace
@@ -92,7 +92,7 @@ void Simulator::Boot(std::size_t node) {
 
 void Simulator::Join(std::size_t node) {
   std::vector<Address> seeds;
-  for (std::size_t i = 0; i < std::min(kSeeds, nodes_.size()); ++i) {
+  for (std::size_t i = 0; i < std::min(kSeedMembers, nodes_.size()); ++i) {
     if (i != node) seeds.push_back(nodes_[i].address);
   }
   Carry(node, nodes_[node].gossip->Join(seeds, LocalTime(node)));

@@ -400,6 +400,24 @@ tests:
           - {labels: '{alertname="ShakenFistBackupLate"}', value: 1}
           - {labels: '{alertname="ShakenFistBackupOld"}', value: 1}
 
+  - name: the cluster is unprotected, and its database keeps restarting
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="OffsiteCopyFails"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="NoBackup"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="NoNotifications"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="HeartbeatPaused"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="DatabaseRestarts"}', values: '1x70'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistOffsiteCopyFails"}', value: 1}
+          - {labels: '{alertname="ShakenFistNoBackup"}', value: 1}
+          - {labels: '{alertname="ShakenFistNoNotifications"}', value: 1}
+          - {labels: '{alertname="ShakenFistHeartbeatPaused"}', value: 1}
+          - {labels: '{alertname="ShakenFistDatabaseRestarts"}', value: 1}
+
   - name: scheduled snapshots are late
     interval: 1m
     input_series:

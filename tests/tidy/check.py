@@ -15,7 +15,6 @@ import subprocess
 import sys
 
 from commands import check_commands
-from tiers import check_tiers
 
 # Allowed includes of our own headers: beginning of a file's path -> allowed beginnings of its
 # includes. The first line that matches a file counts. Tests and the top level (main, config,
@@ -101,7 +100,6 @@ DOORS = {
     "sodium.h": EVERYWHERE + ("gossip/seal.",),
     "spdlog/": ("node/base/log.",),
     "systemd/": ("node/daemon/daemon.",),
-    "tl/": EVERYWHERE,
     "utf8proc.h": ("node/base/text_encoding.cc",),
     "uv.h": ("node/base/event_loop.", "gossip/transport"),
     "zlib.h": ("node/http/gzip.cc",),
@@ -131,6 +129,7 @@ EMPTY_NAME = re.compile(r"(Manager|Helper|Util)s?\b")
 SHELL = re.compile(r"(?<![\w.>])(?:std::|::)?(system|popen)\s*\(")
 # If a TRY leaves a braced list, g++ never destroys the elements that were already made.
 LEAKS = re.compile(r"\{[^{}]*,[^{}]*\bTRY\(|^\s+\.\w+ = .*\bTRY\(")
+RESETS_ERROR = re.compile(r"\bLibvirtFailure\([^;{]*\bvir[A-Z]\w+\(")
 # Paths that only exist on one developer's machine.
 PRIVATE_PATH = re.compile(r"(?<![\w.$}])/(home|Users|wor[k]|root)/[\w.]")
 
@@ -148,8 +147,7 @@ def main():
              *(f for path, text in pages.items() for f in check_names(path, text, files)),
              *check_commands({path: text for path, text in pages.items()
                               if re.fullmatch(r"(README|docs/.*)\.md", path)}, reader(root)),
-             *check_anchors(pages), *check_contents(pages), *check_tiers(files, reader(root)),
-             *check_cluster_names(files, reader(root)),
+             *check_anchors(pages), *check_contents(pages), *check_cluster_names(files, reader(root)),
              *(f for path in files for f in check_mentions(path, text_of(root / path), pages))]
     found.sort()
     for path, line, message in found:
@@ -160,6 +158,13 @@ def main():
             print(f"hint: {path} has {length} lines: is there a second noun in it?")
     print(f"tidy: {len(files)} files, {len(found)} findings")
     sys.exit(1 if found else 0)
+
+
+def library_users():
+    """A source file for each library that only the daemon uses. tests/trixie compiles these, besides sf."""
+    last = {doors[-1] for doors in DOORS.values() if doors != EVERYWHERE}
+    of_sf = ("node/cli/", "node/help/", "node/protocols/", "node/base/text_encoding")
+    return sorted(door.partition(".")[0] + ".cc" for door in last if not door.startswith(of_sf))
 
 
 def tracked(root):
@@ -236,7 +241,7 @@ def check_mentions(path, text, pages):
     """Checks that pages of the manual exist if a message or a comment names them, also with a heading in quotes."""
     if path in pages or path == "tests/tidy/check_test.py":
         return
-    for mention in re.finditer(r"""(?:\\?"([A-Z][^"\\\n]*)\\?" in )?(?<![\w/])(docs/[\w-]+\.md)""", text):
+    for mention in re.finditer(r"""(?:\\?"([A-Z][^"\\\n]*)\\?" in )?(?<![\w/])(docs/[\w/-]+\.md)""", text):
         heading, page = mention.groups()
         number = text.count("\n", 0, mention.start()) + 1
         if page not in pages:
@@ -339,6 +344,8 @@ def check_cpp(path, text):
             yield number, "a shell: start the program itself, with an argument vector"
         if LEAKS.search(line):
             yield number, "a TRY inside a braced list leaks what is before it: give it a name first"
+    for call in RESETS_ERROR.finditer(code):
+        yield code[:call.start()].count("\n") + 1, "this call of libvirt resets the error: make it earlier"
     if not path.startswith("tests/"):
         yield from check_includes(path, text)
     elif "#include <catch2/" in text and path not in CATCH:

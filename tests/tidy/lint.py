@@ -3,8 +3,10 @@
 """Runs clang-tidy, shellcheck, flake8 and eslint on the files that were added after release 0.1.0:
 lint.py BUILD. BUILD is a folder with compile_commands.json. Run it at the top of the sources.
 
-The folder $SF_LINT_CACHE remembers the files that have passed, by the content of all that the linter reads.
-With SF_LONG=1, clang-tidy's analyzer follows calls deeply, which takes about twice as long."""
+The folder $SF_CACHE/lint remembers the files that have passed, by the content of all that the linter reads.
+Files that are as in the commit LAST_LINTED have passed there. They are checked again after a change of a linter's
+settings, and with SF_LONG=1, which also finds what a new header or linter does to them. With SF_LONG=1, clang-tidy's
+analyzer follows calls deeply, which takes about twice as long."""
 
 import collections
 import concurrent.futures
@@ -17,9 +19,11 @@ import subprocess
 import sys
 
 LAST_UNLINTED = "ebc1711"
+LAST_LINTED = "fc710236"  # To make CI quicker, name a later commit at which all files have passed.
 ANALYSIS = "deep" if os.environ.get("SF_LONG") else "shallow"
 MIN_UNIT_FILES = 16
-RULES = (".clang-tidy", ".flake8", ".eslintrc.json", __file__)
+SETTINGS = (".clang-tidy", ".flake8", ".eslintrc.json")
+RULES = (*SETTINGS, __file__)
 PROVISION = pathlib.Path(__file__).resolve().parents[2] / "vagrant/provision.sh"
 
 
@@ -38,6 +42,12 @@ def new_files(base):
             old.add(target)
     present = git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
     return sorted(path for path in set(present) - old if os.path.isfile(path))
+
+
+def unchanged_since(commit):
+    """The files that are as they were, unless the settings of a linter have changed."""
+    changed = set(git("diff", "-z", "--name-only", "--no-renames", commit))
+    return set() if changed & set(SETTINGS) else set(git("ls-tree", "-rz", "--name-only", commit)) - changed
 
 
 def clang_tidy(source, checked, build):
@@ -120,12 +130,12 @@ class Passes:
         return found
 
 
-def lint(base, build, cache):
+def lint(base, build, cache, passed=frozenset()):
     """Returns the findings for each file that has a linter: an empty text if there are none."""
     commands = {path: command for path in new_files(base) if (command := linter_of(path, build))}
     passes = Passes(cache, build)
-    marks = {path: passes.mark(path) for path in commands}
-    unknown = {path: command for path, command in commands.items() if not marks[path].exists()}
+    marks = {path: passes.mark(path) for path in commands if path not in passed}
+    unknown = {path: commands[path] for path, mark in marks.items() if not mark.exists()}
     print(f"checking {len(unknown)} of {len(commands)} files; the others have passed as they are", flush=True)
     results = run_linters(unknown, build)
     for path, found in results.items():
@@ -167,7 +177,8 @@ def main():
     except subprocess.CalledProcessError:
         print(f"skipped: these sources lack commit {LAST_UNLINTED}: use a whole clone")
         return
-    results = lint(LAST_UNLINTED, sys.argv[1], os.environ.get("SF_LINT_CACHE", f"{sys.argv[1]}/lint/passed"))
+    passed = set() if os.environ.get("SF_LONG") else unchanged_since(LAST_LINTED)
+    results = lint(LAST_UNLINTED, sys.argv[1], f"{os.environ.get('SF_CACHE', sys.argv[1])}/lint", passed)
     bad = [text for text in results.values() if text]
     print(*bad, f"lint: {len(results)} files, {len(bad)} with findings", sep="\n")
     sys.exit(bool(bad))

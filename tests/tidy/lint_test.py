@@ -36,11 +36,20 @@ class Lint(unittest.TestCase):
         pathlib.Path("compile_flags.txt").write_text("-xc++\n")
         pathlib.Path(".gitignore").write_text("lint/\n")
 
-    def failures(self):
+    def failures(self, passed=frozenset()):
         """The files with findings, and how many files were checked."""
         with contextlib.redirect_stdout(io.StringIO()) as printed:
-            found = lint.lint("old", ".", self.cache)
+            found = lint.lint("old", ".", self.cache, passed)
         return {path for path, text in found.items() if text}, int(printed.getvalue().split()[1])
+
+    def test_a_commit_that_has_passed_vouches_for_unchanged_files_under_the_same_settings(self):
+        commit("git init -q -b main")
+        subprocess.run(["git", "tag", "old"], check=True)
+        commit("echo 'import os' | tee same.py edited.py moved.py")
+        subprocess.run("echo 'import re' | tee -a edited.py new.py; git mv moved.py there.py", shell=True, check=True)
+        self.assertEqual(({"edited.py", "new.py", "there.py"}, 3), self.failures(lint.unchanged_since("HEAD")))
+        subprocess.run("echo >>.flake8", shell=True, check=True)
+        self.assertIn("same.py", self.failures(lint.unchanged_since("HEAD"))[0])
 
     def test_a_pass_holds_until_the_file_a_header_or_the_rules_change(self):
         pathlib.Path("inner.h").write_text("constexpr int kParts = 2;\n")

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/api/auth/auth.h"
 
+#include <fmt/ranges.h>
 #include <sodium.h>
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <set>
 #include <string_view>
+#include <tuple>
 
 #include "node/api/auth/base64_url.h"
 #include "node/base/line_end.h"
+#include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
+#include "node/control/access/keys.h"
 #include "node/http/message.h"
 #include "node/model/person.h"
 #include "node/types/error.h"
@@ -31,15 +36,21 @@ constexpr std::chrono::seconds kClocksDiffer{60};
 // A thread that waits for its turn answers no other calls.
 constexpr std::chrono::milliseconds kHashPatience{1000};
 
-bool IsHashOf(const NamespaceKey& key, const std::string& secret) {
-  return crypto_pwhash_str_verify(key.hash.c_str(), secret.data(), secret.size()) == 0;
-}
-
 /// The end of the key's time; the furthest one for a key that does not expire.
 std::chrono::system_clock::time_point EndOf(const NamespaceKey& key) {
   using Clock = std::chrono::system_clock;
   if (key.expires_at == 0) return Clock::time_point::max();
   return Clock::time_point(std::chrono::seconds(key.expires_at));
+}
+
+/// Earlier releases let several keys have one secret. Its holder may have been given only the least
+/// of them, so an expired key comes first, then a read-only one, and then the one that ends
+/// soonest.
+std::optional<NamespaceKey> WithLeastRights(const std::vector<NamespaceKey>& keys) {
+  if (keys.empty()) return std::nullopt;
+  return std::ranges::min(keys, {}, [](const NamespaceKey& key) {
+    return std::tuple(!Auth::HasExpired(key), !key.read_only, EndOf(key));
+  });
 }
 
 /// This node may not know of her first login yet, so a key without a link passes.
@@ -88,26 +99,17 @@ Caller Auth::CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
   return Caller::WithKey(name_space, key);
 }
 
-// Ignores a line end after `secret`, which comes from a file. Older releases have stored keys with
-// a line end, and those stay valid.
-bool Auth::Matches(const NamespaceKey& key, const std::string& secret) {
-  const std::string line = WithoutLineEnd(secret);
-  return IsHashOf(key, line) || (line != secret && IsHashOf(key, secret));
-}
-
-Result<NamespaceKey> Auth::FindKey(const NamespaceId& name_space,
-                                   const std::function<bool(const NamespaceKey&)>& fits,
-                                   const char* refusal) const {
-  const auto is_it = [&fits](const NamespaceKey& key) { return !HasExpired(key) && fits(key); };
+Result<NamespaceKey> Auth::FindKey(
+    const NamespaceId& name_space,
+    const std::function<std::optional<NamespaceKey>(const Keys&)>& pick,
+    const char* refusal) const {
   const auto picture = rows_.Last();
   if (const auto known = picture->keys.find(name_space); known != picture->keys.end()) {
-    const auto key = std::ranges::find_if(known->second, is_it);
-    if (key != known->second.end()) return *key;
+    if (const auto key = pick(known->second); key && !HasExpired(*key)) return *key;
   }
   const auto stored = namespaces_.Keys(name_space);
   if (stored) {
-    const auto key = std::ranges::find_if(*stored, is_it);
-    if (key != stored->end()) return *key;
+    if (const auto key = pick(*stored); key && !HasExpired(*key)) return *key;
   } else if (stored.error().code != Code::kNotFound) {
     return std::unexpected(stored.error());
   }
@@ -135,35 +137,46 @@ void Auth::EndAttempt(const NamespaceId& name_space, const std::string& source, 
                       source);
 }
 
-Result<Auth::Match> Auth::FindSecret(const NamespaceId& name_space, const std::string& key) {
-  constexpr const char* kRefusal = "unknown namespace or wrong key";
-  const auto is_known = [&](const NamespaceKey& one) {
-    return !HasExpired(one) && known_.Knows(one.hash, key);
-  };
+std::optional<NamespaceKey> Auth::FindKnown(const NamespaceId& name_space,
+                                            const std::string& secret) {
   const auto picture = rows_.Last();
-  Result<NamespaceKey> found = Fail(Code::kUnauthorized, "{}", kRefusal);
-  if (const auto keys = picture->keys.find(name_space); keys != picture->keys.end()) {
-    const auto known = std::ranges::find_if(keys->second, is_known);
-    if (known != keys->second.end()) found = *known;
-  }
-  if (!found && !hashes_.Take(name_space, kHashPatience)) {
-    found = Fail(Code::kUnavailable, "too many concurrent logins");
-  } else if (!found) {
-    std::set<std::string> tried;  // The picture and the database mostly have the same keys.
-    found = FindKey(
-        name_space,
-        [&](const NamespaceKey& one) {
-          // Another thread may have checked the same key meanwhile, so a crowd with one key needs
-          // only a few hashes.
-          return !IsPerson(one.name) && tried.insert(one.hash).second &&
-                 (is_known(one) || Matches(one, key));
-        },
-        kRefusal);
-    hashes_.GiveBack(name_space);
-  }
-  if (!found) return std::unexpected(found.error());
-  known_.Remember(found->hash, key);
-  return Match{*found, EndOf(*found)};
+  const auto keys = picture->keys.find(name_space);
+  if (keys == picture->keys.end()) return std::nullopt;
+  Keys known;
+  std::ranges::copy_if(keys->second, std::back_inserter(known),
+                       [&](const NamespaceKey& one) { return known_.Knows(one.hash, secret); });
+  const auto key = WithLeastRights(known);
+  return key && !HasExpired(*key) ? key : std::nullopt;
+}
+
+Result<Auth::Match> Auth::FindSecret(const NamespaceId& name_space, const std::string& secret) {
+  if (const auto key = FindKnown(name_space, secret)) return Match{*key, EndOf(*key)};
+  if (!hashes_.Take(name_space, kHashPatience))
+    return Fail(Code::kUnavailable, "too many concurrent logins");
+  std::set<std::string> misses;  // The picture and the database mostly have the same keys.
+  const auto pick = [&](const Keys& keys) {
+    // Another thread may have checked the same secret meanwhile, so a crowd with one key needs few
+    // hashes.
+    if (auto key = FindKnown(name_space, secret)) return key;
+    const Keys found = control::KeysWithSecret(keys, secret, misses);
+    std::vector<std::string> hashes, names;
+    for (const NamespaceKey& key : found) {
+      hashes.push_back(key.hash);
+      names.push_back(key.name);
+    }
+    known_.Remember(hashes, secret);
+    if (found.size() > 1) {
+      log::Warn(
+          "keys have the same secret, so it logs in with the least of their rights "
+          "namespace={} keys={}",
+          name_space, fmt::join(names, ","));
+    }
+    return WithLeastRights(found);
+  };
+  const auto key = FindKey(name_space, pick, "unknown namespace or wrong key");
+  hashes_.GiveBack(name_space);
+  if (!key) return std::unexpected(key.error());
+  return Match{*key, EndOf(*key)};
 }
 
 Result<Auth::Match> Auth::FindPerson(const NamespaceId& name_space,
@@ -254,8 +267,9 @@ Result<Auth::Claims> Auth::Verify(const std::string& token) const {
 Result<NamespaceKey> Auth::KeyOf(const Claims& claims) const {
   NamespaceKey key = TRY(FindKey(
       claims.name_space,
-      [&claims](const NamespaceKey& one) {
-        return one.name == claims.key_name && one.nonce == claims.nonce;
+      [&claims](const Keys& keys) {
+        const auto one = std::ranges::find(keys, claims.key_name, &NamespaceKey::name);
+        return one != keys.end() && one->nonce == claims.nonce ? std::optional(*one) : std::nullopt;
       },
       IsPerson(claims.key_name)
           ? "token refused: its invitation was removed or replaced, or has expired"

@@ -5,9 +5,11 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "node/api/auth/hash_slots.h"
 #include "node/api/auth/key_uses.h"
@@ -91,11 +93,10 @@ class Auth {
   /// the present provider.
   static bool IsValid(const store::Picture& rows, const NamespaceId& name_space,
                       const std::string& key_name, const std::string& nonce);
-  /// Whether `secret` is that of `key`.
-  static bool Matches(const NamespaceKey& key, const std::string& secret);
 
  private:
   using Time = std::chrono::system_clock::time_point;
+  using Keys = std::vector<NamespaceKey>;
 
   struct Claims {
     NamespaceId name_space;
@@ -116,14 +117,17 @@ class Auth {
   /// Checks a secret or a login token, and records the attempt.
   Result<Match> Attempt(const NamespaceId& name_space, const std::string& key,
                         const std::string& source, bool is_session);
-  Result<Match> FindSecret(const NamespaceId& name_space, const std::string& key);
+  Result<Match> FindSecret(const NamespaceId& name_space, const std::string& secret);
+  /// The valid key with the least rights that has logged in with `secret` before.
+  std::optional<NamespaceKey> FindKnown(const NamespaceId& name_space, const std::string& secret);
   Result<Match> FindPerson(const NamespaceId& name_space, const std::string& login_token) const;
   std::string Sign(const Claims& claims) const;
   Result<Claims> Verify(const std::string& token) const;
   Result<NamespaceKey> KeyOf(const Claims& claims) const;
-  /// The key of `name_space` that `fits`. If there is none, kUnauthorized with the text `refusal`.
+  /// The key that `pick` chooses among those of `name_space`. If there is none, or it has expired,
+  /// kUnauthorized with the text `refusal`.
   Result<NamespaceKey> FindKey(const NamespaceId& name_space,
-                               const std::function<bool(const NamespaceKey&)>& fits,
+                               const std::function<std::optional<NamespaceKey>(const Keys&)>& pick,
                                const char* refusal) const;
 
   store::CurrentPicture& rows_;

@@ -8,6 +8,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 namespace sf::api {
 
@@ -29,10 +30,11 @@ class KnownKeys {
            sodium_memcmp(found->second.data(), digest.data(), digest.size()) == 0;
   }
 
-  void Remember(const std::string& hash, const std::string& key) {
+  /// All `hashes` of one key are remembered, and forgotten, together.
+  void Remember(const std::vector<std::string>& hashes, const std::string& key) {
     const std::lock_guard lock(mutex_);
     if (digests_.size() >= kMost) digests_.clear();
-    digests_[hash] = DigestOf(key);
+    for (const std::string& hash : hashes) digests_[hash] = DigestOf(key);
   }
 
  private:

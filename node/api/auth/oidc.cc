@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -62,6 +63,10 @@ Result<SsoProvider> ReadDiscovery(const std::string& issuer, SsoProvider provide
   const json document = TRY(AskProvider(client, {.url = issuer + std::string(kDiscoveryPath)}));
   // ID tokens have the provider's own spelling, which may end with a slash.
   provider.issuer = TextAt(document, "issuer");
+  if (provider.issuer.contains("{tenantid}")) {
+    return Fail(Code::kInvalid, "{} stands for all tenants of Entra; use the URL of your own: {}",
+                issuer, kSeeProviders);
+  }
   if (WithoutSuffix(provider.issuer, "/") != issuer) {
     return Fail(Code::kInvalid, "the provider at {} calls itself '{:.200}'; use that URL", issuer,
                 provider.issuer);
@@ -74,6 +79,7 @@ Result<SsoProvider> ReadDiscovery(const std::string& issuer, SsoProvider provide
   provider.token_endpoint = TRY(endpoint("token_endpoint"));
   if (!TextAt(document, "userinfo_endpoint").empty())
     provider.userinfo_endpoint = TRY(endpoint("userinfo_endpoint"));
+  provider.end_session_endpoint = endpoint("end_session_endpoint").value_or("");
   return provider;
 }
 
@@ -139,18 +145,38 @@ Result<json> RequestUserInfo(HttpClient& client, const SsoProvider& provider,
 Result<std::string> EmailIn(const json& claims, const std::string& named_claim) {
   const std::string claim = named_claim.empty() ? "email" : named_claim;
   const std::string text = TextAt(claims, claim.c_str());
-  if (text.empty()) return Fail(Code::kUnauthorized, "the provider sent no claim {}", claim);
+  if (text.empty())
+    return Fail(Code::kUnauthorized, "the provider sent no claim {}; {}", claim, kSeeProviders);
   // Some providers send the value as a string.
   const json verified = claims.value("email_verified", json());
   if (named_claim.empty() && verified != true && verified != "true") {
     return Fail(Code::kUnauthorized,
                 "the provider has not verified {:.100} (email_verified); verify it there, or have "
-                "an administrator name a claim that users cannot edit: sf sso set --email-claim",
-                text);
+                "an administrator {}",
+                text, kSeeProviders);
   }
   auto email = ReadEmail(text);
   if (!email) return Fail(Code::kUnauthorized, "claim {}: {}", claim, email.error().message);
   return email;
+}
+
+/// Both times are by the provider's clock, so the other clocks do not matter.
+std::optional<std::int64_t> AuthAgeIn(const json& claims) {
+  const json auth_time = claims.value("auth_time", json());
+  if (!auth_time.is_number()) return std::nullopt;
+  const double age = claims.at("iat").get<double>() - auth_time.get<double>();
+  if (age < -kClockTolerance || age > std::numeric_limits<std::int32_t>::max()) return std::nullopt;
+  return static_cast<std::int64_t>(std::max(age, 0.0));
+}
+
+/// See OpenID Connect RP-Initiated Logout 1.0. The URL asks for no redirect afterwards, because a
+/// provider refuses the whole logout unless the operator has registered that target.
+std::optional<std::string> LogoutUrl(const SsoProvider& provider, const std::string& id_token) {
+  const std::string& endpoint = provider.end_session_endpoint;
+  if (endpoint.empty()) return std::nullopt;
+  return fmt::format("{}{}client_id={}&id_token_hint={}", endpoint,
+                     endpoint.contains('?') ? '&' : '?', PercentEncoded(provider.client_id),
+                     PercentEncoded(id_token));
 }
 
 }  // namespace
@@ -185,8 +211,8 @@ Result<Identity> RedeemCode(const SsoProvider& provider, const SsoLoginRequest& 
   };
   HttpClient client;
   const json tokens = TRY(at("the token request", RequestTokens(client, provider, request)));
-  const json claims =
-      TRY(at("the ID token", CheckIdToken(TextAt(tokens, "id_token"), provider, request.nonce)));
+  const std::string id_token = TextAt(tokens, "id_token");
+  const json claims = TRY(at("the ID token", CheckIdToken(id_token, provider, request.nonce)));
   const std::string subject = TextAt(claims, "sub");
   auto email = EmailIn(claims, provider.email_claim);
   if (!email && !provider.userinfo_endpoint.empty()) {
@@ -198,7 +224,7 @@ Result<Identity> RedeemCode(const SsoProvider& provider, const SsoLoginRequest& 
       email = EmailIn(more, provider.email_claim);
   }
   const std::string address = TRY(at("the address", std::move(email)));
-  return Identity{subject, address};
+  return Identity{subject, address, AuthAgeIn(claims), LogoutUrl(provider, id_token)};
 }
 
 }  // namespace sf::api

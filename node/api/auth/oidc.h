@@ -7,6 +7,8 @@
 // Thread: HTTP (blocks).
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -25,7 +27,9 @@ Result<SsoProvider> DiscoverProvider(const SsoRequest& wanted, const NodeId& sel
 
 struct Identity {
   std::string subject;
-  std::string email;  ///< as from ReadEmail()
+  std::string email;                      ///< as from ReadEmail()
+  std::optional<std::int64_t> auth_age;   ///< as in SsoLoginView
+  std::optional<std::string> logout_url;  ///< likewise
 };
 
 /// kUnavailable if the provider does not answer, and kUnauthorized for all else.

@@ -10,6 +10,7 @@
 #include "node/api/forwarding/forward.h"
 #include "node/cluster/cluster_view.h"
 #include "node/http/message.h"
+#include "node/protocols/http_client.h"
 
 namespace sf::api {
 
@@ -20,7 +21,8 @@ inline constexpr const char* kReceivers = "X-Receivers";
 /// administrator without a key.
 bool IsPeer(const Caller& caller);
 
-/// Reads the files of blobs from other nodes, for this node itself. Each read has its own token.
+/// Reads the files of blobs and of moves from other nodes, for this node itself. Each read has its
+/// own token.
 ///
 /// Thread: worker (blocks).
 class PeerBlobs {
@@ -40,7 +42,14 @@ class PeerBlobs {
                     const http::ByteSink& sink, std::vector<NodeId>& receivers,
                     const std::stop_token& stop) const;
 
+  /// Reads a file of an instance that is moving here from `node`. kConflict if that node refuses.
+  Result<void> ReadMovingFile(const NodeId& node, const InstanceId& id, const std::string& move,
+                              const std::string& file, const http::ByteSink& sink,
+                              const std::stop_token& stop) const;
+
  private:
+  Result<HttpDownload> DownloadFrom(const NodeId& node, const std::string& path) const;
+
   const NodeId self_;
   const NodeTokens tokens_;  // only signs
   const ReadCluster cluster_;

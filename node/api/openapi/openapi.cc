@@ -6,6 +6,7 @@
 #include <set>
 
 #include "node/api/contents.h"
+#include "node/api/openapi/descriptions.h"
 #include "node/api/openapi/schemas.h"
 #include "node/api/openapi/texts.h"
 #include "node/api/query_options.h"
@@ -137,6 +138,9 @@ ordered_json Describe(const Route& route, Schemas& schemas) {
   const Operation& endpoint = route.endpoint;
   ordered_json operation = {
       {"tags", {TagOf(endpoint)}}, {"summary", endpoint.summary}, {"operationId", IdOf(endpoint)}};
+  if (const auto description = std::ranges::find(kDescriptions, endpoint.id, &Description::id);
+      description != kDescriptions.end())
+    operation["description"] = description->text;
   if (ordered_json parameters = Parameters(route, schemas); !parameters.empty())
     operation["parameters"] = std::move(parameters);
   if (endpoint.method != endpoints::kGet && !route.request->fields.empty())

@@ -47,6 +47,7 @@ inline constexpr auto kTags = std::to_array<Tag>({
     {"/networks", "networks", "Virtual networks that span all nodes."},
     {"/images", "artifacts"},
     {"/named-snapshots", "instances"},
+    {"/kept-disks", "instances"},
     {"/usage", "instances"},
     {"/streams", "instances"},
     {"/interfaces", "interfaces", "The NICs of instances."},
@@ -63,14 +64,16 @@ inline constexpr auto kTags = std::to_array<Tag>({
 
 inline constexpr auto kPathNames = std::to_array<std::pair<std::string_view, std::string_view>>({
     {"ref",
-     "UUID or name; for an artifact: UUID, source URL, or the name of an upload or label. An "
+     "UUID or name; for an instance, also current:UUID with the UUID of its creation; for an "
+     "artifact: UUID, source URL, or the name of an upload or label. An "
      "ambiguous name returns 400."},
     {"uuid", "UUID"},
     {"name", "The object's name"},
     {"key", "The name of the key"},
     {"email", "The e-mail address of the person"},
     {"other", "The name of the other namespace"},
-    {"file", "app.js, app.css, …"},
+    {"file", "The name of the file: app.js, app.css, …; for a move, manifest or a file in it"},
+    {"move", "The ID of the move"},
     {"path", "chart.js, xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js"},
     {"ticket", "From POST /instances/{ref}/ticket"},
     {"snapshot", "The name of the snapshot"},

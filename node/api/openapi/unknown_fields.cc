@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/api/openapi/unknown_fields.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <string_view>
 
 #include "node/api/query_options.h"
@@ -56,6 +59,18 @@ Result<void> CheckUnknownField(const Shape& known, const std::string& where,
                     near.empty() ? "" : "; did you mean " + near + "?");
 }
 
+/// Checks an object in which null is a value, so that a misspelt name cannot pass with it.
+Result<void> CheckEachName(const Shape& known, const json& given, const std::string& where) {
+  if (known.kind == Shape::Kind::kOneOf) return CheckEachName(*known.parts.front(), given, where);
+  if (known.kind != Shape::Kind::kObject || !given.is_object()) return {};
+  for (const auto& field : given.items()) {
+    if (known.Find(field.key()) != nullptr) continue;
+    return WrongField(Join(where, field.key()), "is not a known field; expected one of: {}",
+                      fmt::join(known.fields | std::views::transform(&FieldShape::key), ", "));
+  }
+  return {};
+}
+
 // The limit on the depth of a body also limits this recursion.
 Result<void> CheckPart(const Shape& known, const json& given, const std::string& where,
                        bool takes_namespace = false) {
@@ -67,6 +82,7 @@ Result<void> CheckPart(const Shape& known, const json& given, const std::string&
   if (known.kind != Shape::Kind::kObject || !given.is_object()) return {};
   for (const auto& [name, value] : given.items()) {
     if (const FieldShape* const field = known.Find(name)) {
+      if (field->rules.keeps_null) TRY(CheckEachName(*field->shape, value, Join(where, name)));
       TRY(CheckPart(*field->shape, value, Join(where, name)));
     } else if (!takes_namespace || name != "namespace") {
       TRY(CheckUnknownField(known, where, name, value, takes_namespace));

@@ -10,7 +10,8 @@
 namespace sf::api {
 
 /// Returns kInvalid if a change has a field that its endpoint does not declare, at any depth or in
-/// its query. A read only gets a warning. A field that is null counts as absent.
+/// its query. A read only gets a warning. A field that is null counts as absent,
+/// except in `expect`.
 Result<void> CheckFieldNames(const Route& route, Call& call);
 
 /// Does the same for a request inside another one, whose errors call it `where`.

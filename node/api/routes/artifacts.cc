@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // /artifacts: images by URL, which can be cached before an instance needs them.
+#include <algorithm>
 #include <utility>
 
 #include "node/api/resources.h"
+#include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
@@ -71,12 +73,14 @@ Result<Artifact> Resolve(Context& api, const Call& call, bool to_change, bool wi
       TRY(ReadRequest<Scope>(call.body)).name_space.value_or(call.caller.name_space.value));
   for (const std::string& source : SourcesCalled(ref, own)) {
     found = TRY(find({.source_url = source}));
-    // A change needs the owner's name. Besides, a child chooses the sources of its artifacts, so it
-    // could pass one off as its parent's.
+    // A change needs the owner's name. Besides, a namespace chooses the sources of its artifacts,
+    // so it could pass one off as another's upload or label, and a child as its parent's URL.
+    const bool has_owner = source.starts_with("sf://upload/") || source.starts_with("sf://label/");
     std::erase_if(found, [&](const Artifact& one) {
       const bool is_named = one.name_space == own || NamesOwner(source, one.name_space);
-      return !is_named && (to_change || call.caller.children.contains(one.name_space) ||
-                           call.caller.children.contains(own));
+      return !is_named &&
+             (to_change || has_owner || call.caller.children.contains(one.name_space) ||
+              call.caller.children.contains(own));
     });
     if (!found.empty()) break;
   }
@@ -99,9 +103,22 @@ Result<std::vector<std::string>> DeleteAll(Context& api, const Call& call,
       api.control, TRY(control::ConfirmedNamespace(call.caller, request, "images and snapshots")));
 }
 
+/// Returns whether `event` names a file that is not among the visible versions of `artifact`.
+bool IsAboutOtherFile(const EventView& event, const Artifact& artifact) {
+  const std::string uuid = TextAt(event.extra, "blob_uuid");
+  const std::string sha256 = TextAt(event.extra, "sha256");
+  if (uuid.empty() && sha256.empty()) return false;
+  return std::ranges::none_of(artifact.versions, [&](const ArtifactVersion& version) {
+    return version.blob.uuid.value == uuid || version.blob.sha256 == sha256;
+  });
+}
+
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {
-  return EventsOf(api.store.events, call, query, "artifact",
-                  TRY(Resolve(api, call, /*to_change=*/false)).uuid.value);
+  const Artifact artifact = TRY(Resolve(api, call, /*to_change=*/false));
+  auto events = TRY(EventsOf(api.store.events, call, query, "artifact", artifact.uuid.value));
+  if (!call.caller.Manages(artifact.name_space))
+    std::erase_if(events, [&](const EventView& one) { return IsAboutOtherFile(one, artifact); });
+  return events;
 }
 
 Result<std::vector<VersionView>> Versions(Context& api, const Call& call) {

@@ -11,6 +11,7 @@
 #include "node/api/views.h"
 #include "node/base/text.h"
 #include "node/model/person.h"
+#include "node/types/action.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
@@ -23,35 +24,63 @@ constexpr std::array<std::string_view, 7> kEventTypes = {"audit",     "mutate", 
 
 void HideKeyAndAddress(Event& event) {
   const std::string name_space = event.actor.value("namespace", "");
+  const std::string user = fmt::format("{}/{} from ", name_space, event.actor.value("key", ""));
   event.actor = {{"namespace", name_space}};
-  // The event of a stream also has both in `extra`, and at the end of its message.
-  if (event.extra.contains("user")) event.extra["user"] = name_space;
-  const std::string opened = " opened by " + name_space;
-  if (const std::size_t at = event.message.find(opened + "/"); at != std::string::npos)
-    event.message.resize(at + opened.size());
+  if (!event.action) {
+    // Releases before 0.7.0 stored only the message, which for a stream ends with its user.
+    if (const std::size_t at = event.message.find(user); at != std::string::npos)
+      event.message.resize(at + name_space.size());
+  } else if (event.extra.contains("user")) {
+    event.extra["user"] = name_space;
+    const auto actions = AllActions();
+    const auto known = std::ranges::find(actions, *event.action, &ActionSpec::name);
+    // A later release may have written an action that this one cannot render.
+    event.message = known == actions.end() ? *event.action : MessageOf(known->action, event.extra);
+  }
 }
 
-/// Adds `by` to `filter`. It selects by key only where HideKeyAndAddress() would show the key.
-void SelectActors(const Caller& caller, const std::string& by, store::EventFilter& filter) {
+/// Returns the actors that `by` may mean. It selects by key and address only in the namespaces
+/// whose keys the caller may see.
+std::vector<store::ActorFilter> ActorsMeantBy(const Caller& caller, const std::string& by) {
+  const auto key_name = [](const std::string& key) { return IsPerson(key) ? Lowered(key) : key; };
   if (const std::size_t slash = by.find('/'); slash != std::string::npos) {
+    constexpr std::string_view kFrom = " from ";  // as in the list of sf events
     const NamespaceId name_space(by.substr(0, slash));
-    filter.by = caller.Owns(name_space) ? NamespaceScope{name_space} : NamespaceScope();
-    const std::string key = by.substr(slash + 1);
-    filter.by_key = IsPerson(key) ? Lowered(key) : key;
-  } else if (IsPerson(by)) {
-    std::vector<NamespaceId> owned(caller.children.begin(), caller.children.end());
-    owned.push_back(caller.name_space);
-    if (caller.DefaultScope()) filter.by = std::move(owned);
-    filter.by_key = Lowered(by);
-  } else {
-    filter.by = {NamespaceId(by)};
+    const std::string rest = by.substr(slash + 1);
+    const std::size_t from = rest.rfind(kFrom);
+    store::ActorFilter actor{
+        .name_spaces = caller.Owns(name_space) ? NamespaceScope{name_space} : NamespaceScope(),
+        .key = key_name(rest.substr(0, from))};
+    if (from != std::string::npos) actor.address = rest.substr(from + kFrom.size());
+    return {actor};
   }
+  std::vector<NamespaceId> owned(caller.children.begin(), caller.children.end());
+  owned.push_back(caller.name_space);
+  return {{.name_spaces = {NamespaceId(by)}},
+          {.name_spaces = caller.DefaultScope() ? NamespaceScope(owned) : NamespaceScope::All(),
+           .key = key_name(by)},
+          {.part = by}};
+}
+
+/// Lists show the object of another namespace as NAMESPACE/NAME.
+Result<AllEventsQuery> WithBareName(AllEventsQuery query) {
+  const std::string name = query.name.value_or("");
+  const std::size_t slash = name.find('/');
+  if (slash == std::string::npos) return query;
+  const std::string owner = name.substr(0, slash);
+  if (query.name_space.value_or(owner) != owner)
+    return WrongPair("name", "names another namespace than", "namespace");
+  query.name_space = owner;
+  query.children = false;
+  query.name = name.substr(slash + 1);
+  return query;
 }
 
 Result<std::vector<Event>> FindEvents(const store::EventStore& events, const Caller& caller,
                                       const EventQuery& query, store::EventFilter filter,
                                       const Owners& owners = {std::nullopt}) {
   filter.limit = query.limit;
+  filter.before = query.before;
   filter.type = query.event_type;
   if (filter.type && !std::ranges::contains(kEventTypes, *filter.type))
     return NoneOf("event_type", kEventTypes);
@@ -72,8 +101,9 @@ Result<std::vector<Event>> FindEvents(const store::EventStore& events, const Cal
   return found;
 }
 
-Result<std::vector<Event>> FindAll(Context& api, const Call& call, const AllEventsQuery& query,
+Result<std::vector<Event>> FindAll(Context& api, const Call& call, const AllEventsQuery& asked,
                                    const std::optional<store::EventWindow>& window = {}) {
+  const AllEventsQuery query = TRY(WithBareName(asked));
   // A teacher who asks what a student has done means the student's namespace.
   const bool children = query.children || (query.by && !query.name_space);
   const Owners owners = TRY(ListedOwners(call, {{query.name_space}, children}));
@@ -83,9 +113,8 @@ Result<std::vector<Event>> FindAll(Context& api, const Call& call, const AllEven
                             .also_deleted = !call.caller.DefaultScope(),
                             .since = query.since,
                             .until = query.until,
-                            .before = query.before,
                             .window = window};
-  if (query.by) SelectActors(call.caller, *query.by, filter);
+  if (query.by) filter.by = ActorsMeantBy(call.caller, *query.by);
   return FindEvents(api.store.events, call.caller, query, std::move(filter), owners);
 }
 

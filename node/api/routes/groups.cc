@@ -11,6 +11,7 @@
 #include "node/control/groups/take.h"
 #include "node/control/networks/port_requests.h"
 #include "node/control/networks/ways_in.h"
+#include "node/store/row_lock.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/error.h"
@@ -101,7 +102,7 @@ Result<GroupView> Create(Context& api, const Call& call) {
 }
 
 Result<Group> LockAndFind(store::Store& store, const GroupId& id) {
-  TRY(store::LockObject(store, store::kGroupMetadata, id.value));
+  TRY(store::LockRow(store.database, store::kGroupRows, id));
   return store.groups.Find(id);
 }
 
@@ -137,30 +138,30 @@ Result<InstanceView> Take(Context& api, const Call& call, const TakeRequest& req
   return View(TRY(control::TakeMember(api.control, TRY(Resolve(api, call)), request)));
 }
 
-template <bool kIsPublic>
 Result<PortView> Publish(Context& api, const Call& call, const PortCreate& request) {
   const Group group = TRY(Resolve(api, call));
-  PortSpec port = TRY(control::ReadPortChange(request, group.published));
-  port.is_public = port.is_public || kIsPublic;
+  const PortSpec port = TRY(control::ReadPortChange(request, group.published));
   const PublishedPort added = TRY(port.AddedTo(group.published));
   Group wanted = group;
-  std::erase_if(wanted.published, [&](const PublishedPort& one) { return one.port == port.port; });
+  std::erase_if(wanted.published,
+                [&](const PublishedPort& one) { return one.range() == port.range(); });
   wanted.published.push_back(added);
   TRY(control::CheckGroupWaysIn(api.control, group, wanted));
   const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
-    return ports::FindPort(TRY(LockAndFind(store, group.uuid)).published, port.port);
+    return ports::FindPort(TRY(LockAndFind(store, group.uuid)).published, port.range());
   };
-  const Network network = TRY(IfExpected(
-      api.control, call, {fmt::format("port {}", port.port), read}, [&](control::Context& context) {
-        return control::PublishGroupPort(context, group, port, call.warnings);
-      }));
+  const Network network =
+      TRY(IfExpected(api.control, call, {fmt::format("port {}", ToString(port.range())), read},
+                     [&](control::Context& context) {
+                       return control::PublishGroupPort(context, group, port, call.warnings);
+                     }));
   return ports::Describe(api, added, network);
 }
 
 Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
   const Group group = TRY(Resolve(api, call));
-  const auto port = ToNumber<int>(call.names.at(1));
-  if (!port) return Fail(Code::kNotFound, "published port {:.10} not found", call.names.at(1));
+  const auto port = PortRange::Parse(call.names.at(1));
+  if (!port) return Fail(Code::kNotFound, "published port {:.20} not found", call.names.at(1));
   return control::UnpublishGroupPort(api.control, group, *port, request.protocol);
 }
 
@@ -185,18 +186,14 @@ void AddRoutes(RouteTable& table) {
   table.AddDelegable(endpoints::kRollGroup, Edit<control::GroupEdit::kRoll>);
   table.AddDelegable(endpoints::kUndoGroupChange, Edit<control::GroupEdit::kUndo>);
   table.AddDelegable(endpoints::kTakeMember, Take);
-  table.AddDelegable(endpoints::kPublishGroupPort, Publish<false>);
-  table.AddDelegable(endpoints::kPublishPublicGroupPort, Publish<true>);
-  table.AddDelegable(endpoints::kRestrictGroupPort, Publish<false>);
+  table.AddDelegable(endpoints::kPublishGroupPort, Publish);
   table.AddDelegable(endpoints::kUnpublishGroupPort, Unpublish);
   table.Add(endpoints::kListGroupEvents, Events);
   AddMetadataRoutes<FindMetadata>(table, endpoints::kGroupMetadata);
   AllowExpect(table, endpoints::kChangeGroup);
-  AllowExpect(table, endpoints::kRollGroup);
-  AllowExpect(table, endpoints::kUndoGroupChange);
+  AllowExpect(table, endpoints::kRollGroup, DescribedAs<GroupChange>());
+  AllowExpect(table, endpoints::kUndoGroupChange, DescribedAs<GroupChange>());
   AllowExpect(table, endpoints::kPublishGroupPort);
-  AllowExpect(table, endpoints::kPublishPublicGroupPort);
-  AllowExpect(table, endpoints::kRestrictGroupPort);
 }
 
 }  // namespace sf::api::groups

@@ -12,19 +12,12 @@
 namespace sf::api::named_images {
 namespace {
 
-// Released clients take each entry for a short name that no image may have. So the other images
-// and the fallbacks come only with `all`.
+// Before an upload, sf takes each entry for a short name that no image may have. So the other
+// images and the fallbacks come only with `all`.
 Result<std::vector<ImageView>> List(Context& api, const Call& call, const ImageQuery& query) {
   const NamespaceId owner = TRY(control::ImageOwner(call.caller, query.name_space));
+  if (query.all) return control::ListImages(api.control, owner);
   std::vector<ImageView> images;
-  if (query.all) {
-    images = TRY(control::ListImages(api.control, owner));
-    // Among images, the only copy of somebody's data would look like an unused one.
-    std::erase_if(images, [&owner](const ImageView& one) {
-      return one.kind == ImageKind::kSnapshot && one.name_space == owner.value;
-    });
-    return images;
-  }
   for (const auto& [name, image] : api.control.short_names) {
     if (image.is_fallback) continue;
     ImageView& view = images.emplace_back();
@@ -35,9 +28,8 @@ Result<std::vector<ImageView>> List(Context& api, const Call& call, const ImageQ
 }
 
 Result<ImageView> Show(Context& api, const Call& call, const Scope& query) {
-  const auto images = TRY(
-      control::ListImages(api.control, TRY(control::ImageOwner(call.caller, query.name_space))));
-  return control::FindImageIn(images, call.names.at(0));
+  const NamespaceId owner = TRY(control::ImageOwner(call.caller, query.name_space));
+  return control::ShowImage(api.control, owner, call.names.at(0));
 }
 
 }  // namespace

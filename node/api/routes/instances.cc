@@ -8,14 +8,18 @@
 #include "node/api/resources.h"
 #include "node/base/test_point.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/control/access/cleaning.h"
 #include "node/control/instances/instance_change.h"
 #include "node/control/instances/instance_create.h"
+#include "node/control/instances/instance_set.h"
+#include "node/control/instances/kept_disks.h"
 #include "node/control/instances/lifetime.h"
 #include "node/control/instances/refused_start.h"
 #include "node/control/instances/scheduled_snapshots.h"
 #include "node/control/instances/tags.h"
 #include "node/control/networks/interfaces.h"
+#include "node/store/row_lock.h"
 #include "node/store/schema.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/instances.h"
@@ -51,36 +55,62 @@ Answer Create(Context& api, const Call& call, const NewInstanceRequest& request)
   });
 }
 
+InstanceView WithGroupPorts(Context& api, const Instance& instance) {
+  InstanceView view = View(instance);
+  view.group_ports = ports::OfGroup(api, instance);
+  return view;
+}
+
 Answer List(Context& api, const Call& call, const InstanceQuery& query) {
   store::InstanceFilter filter;
   filter.with_deleted = query.all;
   const Owners owners = TRY(ListedOwners(call, query));
+  const auto of_member = [&api](const Instance& one) {
+    return ports::OfGroup(api, one).empty() ? nlohmann::json() : ToApi(WithGroupPorts(api, one));
+  };
   if (!query.tag) {
     filter.name = query.name;
-    return AnswerWithAll(call, api.store.instances, filter, owners);
+    return AnswerWithAll(call, api.store.instances, filter, owners, of_member);
   }
   // With the name in its filter, ListRows() would need the database if no instance has that name.
   auto found = TRY(ListRows(call, api.store.instances, filter, owners));
   std::erase_if(found, [&](const Instance& one) {
     return !HasTag(one.metadata, *query.tag) || (query.name && one.spec.name != *query.name);
   });
-  return FromRows(call, ToApi(ViewAll(found)));
+  return FromRows(call, LiveViews(found, of_member));
 }
 
-Result<InstanceView> Show(Context& api, const Call& call) { return View(TRY(Resolve(api, call))); }
+Result<InstanceView> Show(Context& api, const Call& call) {
+  return WithGroupPorts(api, TRY(Resolve(api, call)));
+}
 
-Result<InstanceView> Delete(Context& api, const Call& call) {
+Result<InstanceView> Delete(Context& api, const Call& call, const InstanceDelete& request) {
   Instance instance = TRY(Resolve(api, call));
-  TRY(control::DeleteInstance(api.control, instance));
+  TRY(control::DeleteInstance(api.control, instance, PurgeIf(request.purge)));
+  const bool was_to_keep = !request.purge && !IsEnding(instance.state);
   // The deletion is stored, even if the database does not answer now.
   instance.state = InstanceState::kDeleteWait;
-  return View(api.store.instances.Find(instance.uuid).value_or(instance));
+  instance.undo_until = 0;
+  const Instance ending = api.store.instances.Find(instance.uuid).value_or(instance);
+  if (was_to_keep && ending.undo_until == 0 && control::IsOverLimit(api.control, instance) == true)
+    call.warnings.push_back(control::OverLimitWarning(instance));
+  return View(ending);
 }
+
+// These requests count from now, or add to a list. So their `expect` has a field of the instance.
+struct SeenDeadline {
+  json delete_at = {};
+};
+struct SeenInterfaces {
+  json interfaces = {};
+};
+void ListApiFields(SeenDeadline& seen, auto field) { field("delete_at", seen.delete_at, {}); }
+void ListApiFields(SeenInterfaces& seen, auto field) { field("interfaces", seen.interfaces, {}); }
 
 Edited AsEdited(const Instance& instance) {
   return {"instance " + instance.spec.name,
           [id = instance.uuid](store::Store& store) -> Result<nlohmann::json> {
-            TRY(store::LockObject(store, store::kInstanceMetadata, id.value));
+            TRY(store::LockRow(store.database, store::kInstanceRows, id));
             return ToApi(View(TRY(store.instances.Find(id))));
           }};
 }
@@ -95,7 +125,11 @@ Result<InstanceView> DeleteAfter(Context& api, const Call& call, const DeadlineR
 Result<InstanceView> Schedule(Context& api, const Call& call,
                               const SnapshotScheduleRequest& request) {
   const Instance instance = TRY(Resolve(api, call));
-  return View(TRY(IfExpected(api.control, call, AsEdited(instance), [&](control::Context& context) {
+  const auto read = [&](store::Store& store) -> Result<json> {
+    return TRY(AsEdited(instance).lock_and_read(store)).value("snapshots", json());
+  };
+  const Edited schedule{"the schedule of " + instance.spec.name, read};
+  return View(TRY(IfExpected(api.control, call, schedule, [&](control::Context& context) {
     return control::ScheduleSnapshots(context, instance, request);
   })));
 }
@@ -115,6 +149,13 @@ Result<ChangeView> Change(Context& api, const Call& call, const InstanceUpdate& 
   });
 }
 
+Result<ChangeView> Set(Context& api, const Call& call, const InstanceSet& request) {
+  const Instance instance = TRY(Resolve(api, call));
+  return RunOrTry<ChangeView>(api, request.dry_run, [&](control::Context& context) {
+    return control::SetInstance(context, call.ToRequest(), instance, request);
+  });
+}
+
 Answer Rebuild(Context& api, const Call& call, const InstanceRebuild& request) {
   const Instance instance = TRY(Resolve(api, call));
   return AnswerWithSuccessor(api, call, request.dry_run, [&](control::Context& context) {
@@ -123,9 +164,10 @@ Answer Rebuild(Context& api, const Call& call, const InstanceRebuild& request) {
 }
 
 Result<std::vector<std::string>> DeleteAll(Context& api, const Call& call,
-                                           const DeleteAllRequest& request) {
+                                           const DeleteAllInstancesRequest& request) {
   return control::DeleteAllInstances(
-      api.control, TRY(control::ConfirmedNamespace(call.caller, request, "groups and instances")));
+      api.control, TRY(control::ConfirmedNamespace(call.caller, request, "groups and instances")),
+      PurgeIf(request.purge));
 }
 
 Result<std::vector<InterfaceView>> Interfaces(Context& api, const Call& call) {
@@ -143,8 +185,16 @@ Result<InterfaceView> AddInterface(Context& api, const Call& call, const Interfa
   return View(added);
 }
 
+/// After a resize or a move, it is still the same guest, so it keeps its history.
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {
-  return EventsOf(api.store.events, call, query, "instance", TRY(Resolve(api, call)).uuid.value);
+  const Instance instance = TRY(Resolve(api, call));
+  auto events = TRY(EventsOf(api.store.events, call, query, "instance", instance.uuid.value));
+  for (const InstanceId& former : instance.spec.former_uuids) {
+    events.append_range(TRY(EventsOf(api.store.events, call, query, "instance", former.value)));
+    std::ranges::sort(events, std::greater(), &EventView::id);
+    if (std::ssize(events) > query.limit) events.resize(static_cast<std::size_t>(query.limit));
+  }
+  return events;
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
@@ -204,13 +254,59 @@ Result<std::string> Screenshot(Context& api, const Call& call) {
   return TRY(api.local.Screenshot(instance)).value;
 }
 
+constexpr std::string_view kCurrentPrefix = "current:";
+
+/// Returns the instance that had the UUID `first` at its creation, after any replacements.
+Result<Instance> ResolveCurrent(Context& api, const Call& call, const InstanceId& first) {
+  const auto only = TRY(ReadRequest<Scope>(call.body)).name_space;
+  store::InstanceFilter filter{.lineage = first};
+  if (call.caller.children.empty()) filter.name_space = call.caller.DefaultScope();
+  auto found = TRY(ListRows(call, api.store.instances, filter));
+  std::erase_if(found, [&](const Instance& one) {
+    const NamespaceId& owner = one.spec.name_space;
+    return !call.caller.Owns(owner) || (only && *only != owner.value);
+  });
+  Prefer(found, [](const Instance& one) { return !IsEnding(one.state); });
+  // Several of them may be waiting for their deletion.
+  if (found.size() > 1) found.resize(1);
+  return OnlyOne(std::move(found), "instance", call.names.at(0));
+}
+
+/// Returns the instance that has got the disks of `former` by restarts, if the caller may see it.
+/// `is_recent`: the row of `former` still exists, so the cache may not have its successor yet.
+Result<std::optional<Instance>> FindByFormerUuid(Context& api, const Call& call,
+                                                 const InstanceId& former, bool is_recent) {
+  if (is_recent) TRY(api.rows.Fresh());
+  const auto rows = api.rows.Last();
+  const auto only = TRY(ReadRequest<Scope>(call.body)).name_space;
+  for (const auto& [id, instance] : rows->instances) {
+    const InstanceSpec& spec = instance->spec;
+    if (!std::ranges::contains(spec.former_uuids, former) || !call.caller.Owns(spec.name_space) ||
+        only.value_or(spec.name_space.value) != spec.name_space.value)
+      continue;
+    if (call.rows.picture != nullptr) return Instance(*instance);
+    return TRY(api.store.instances.Find(id));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<Instance> Resolve(Context& api, const Call& call) {
-  auto found = TRY(FindAllOwn<store::InstanceFilter>(call, api.store.instances, "instance"));
+  if (const std::string& ref = call.names.at(0); ref.starts_with(kCurrentPrefix))
+    return ResolveCurrent(api, call, InstanceId(ref.substr(kCurrentPrefix.size())));
+  auto own = FindAllOwn<store::InstanceFilter>(call, api.store.instances, "instance");
+  const bool may_be_former = own ? IsEnding(own->front().state) && own->front().restart.has_value()
+                                 : own.error().code != Code::kInvalid;
+  if (may_be_former && IsUuid(call.names.at(0))) {
+    if (auto later =
+            TRY(FindByFormerUuid(api, call, InstanceId(call.names.at(0)), own.has_value())))
+      return *std::move(later);
+  }
+  if (!own) return std::unexpected(own.error());
   // A new instance may take the name of one that is being deleted.
-  Prefer(found, [](const Instance& one) { return !IsEnding(one.state); });
-  return OnlyOne(std::move(found), "instance", call.names.at(0));
+  Prefer(*own, [](const Instance& one) { return !IsEnding(one.state); });
+  return OnlyOne(*std::move(own), "instance", call.names.at(0));
 }
 
 Result<NodeId> Host(Context& api, const Call& call) { return TRY(Resolve(api, call)).node; }
@@ -253,11 +349,12 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kSetDeleteAfter, DeleteAfter);
   table.Add(endpoints::kScheduleSnapshots, Schedule);
   AllowExpect(table, endpoints::kScheduleSnapshots);
-  AllowExpect(table, endpoints::kAddInterface);
-  AllowExpect(table, endpoints::kSetDeleteAfter);
+  AllowExpect(table, endpoints::kAddInterface, DescribedAs<SeenInterfaces>());
+  AllowExpect(table, endpoints::kSetDeleteAfter, DescribedAs<SeenDeadline>());
   table.Add(endpoints::kChangeTags, ChangeTags);
   table.Add(endpoints::kRenewLease, RenewLease);
   table.AddDelegable(endpoints::kRebuildInstance, Rebuild);
+  table.AddDelegable(endpoints::kSetInstance, Set);
   table.Add(endpoints::kGetConsoleLog, ReadConsole, Host);
   table.Add(endpoints::kClearConsoleLog, ClearConsole, Host);
   table.Add(endpoints::kGetViewerFile, OpenScreen, Host);

@@ -30,7 +30,9 @@ Result<void> Float(Context& api, const Call& call, const FloatRequest& request) 
   const auto read = [&](store::Store& store) -> Result<nlohmann::json> {
     TRY(store.interfaces.LockAll(interface.instance));
     const Interface current = TRY(store.interfaces.Find(interface.uuid));
-    return current.floating.empty() ? nlohmann::json() : ToApi(View(current));
+    if (current.floating.empty()) return nlohmann::json();
+    const nlohmann::json shown = ToApi(View(current));
+    return ToApi(FloatRequest{shown.at("open_ports"), shown.value("from", nlohmann::json())});
   };
   const Interface floated = TRY(
       IfExpected(api.control, call, {"the floating address", read}, [&](control::Context& context) {

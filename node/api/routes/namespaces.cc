@@ -48,8 +48,14 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
   return Welcome(api, call, TRY(api.auth.LogIn(name_space, request.key, source, lifetime)));
 }
 
-Result<NamespaceView> ViewWithUsage(Context& api, const Namespace& space) {
+Result<NamespaceView> ViewWithDefaultQuota(Context& api, const Namespace& space) {
   NamespaceView view = View(space);
+  view.default_disk_quota = TRY(api.store.namespaces.DefaultDiskQuota(space.name));
+  return view;
+}
+
+Result<NamespaceView> ViewWithUsage(Context& api, const Namespace& space) {
+  NamespaceView view = TRY(ViewWithDefaultQuota(api, space));
   view.used = TRY(api.store.namespaces.Use(space.name));
   if (view.budget) {
     view.effective_budget = TRY(api.store.namespaces.EffectiveBudget(space.name));
@@ -70,7 +76,8 @@ Result<std::vector<NamespaceView>> List(Context& api, const Call& call,
 }
 
 Result<NamespaceView> Create(Context& api, const Call& call, const NamespaceCreate& request) {
-  return View(TRY(control::CreateNamespace(api.control, call.ToRequest(), request)));
+  return ViewWithDefaultQuota(
+      api, TRY(control::CreateNamespace(api.control, call.ToRequest(), request)));
 }
 
 Result<Namespace> Resolve(Context& api, const Call& call) {
@@ -143,8 +150,18 @@ Result<NamespaceView> SetLimits(Context& api, const Call& call) {
   return Show(api, call);
 }
 
+Edited SettingOf(const NamespaceId& name, std::string_view noun) {
+  return {fmt::format("the {} of {}", noun, name),
+          [name](store::Store& store) -> Result<nlohmann::json> {
+            return ToApi(View(TRY(store.namespaces.Lock(name))));
+          }};
+}
+
 Result<NamespaceView> SetReach(Context& api, const Call& call, const ReachRequest& request) {
-  TRY(control::SetNamespaceReach(api.control, TRY(Resolve(api, call)).name, request.reach));
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  TRY(IfExpected(api.control, call, SettingOf(name, "reach"), [&](control::Context& context) {
+    return control::SetNamespaceReach(context, name, request.reach);
+  }));
   return Show(api, call);
 }
 
@@ -159,8 +176,10 @@ Result<DefaultReachView> SetDefaultReach(Context& api, const Call& /*call*/,
 
 Result<NamespaceView> SetStopAfter(Context& api, const Call& call,
                                    const StopAfterRequest& request) {
-  TRY(control::SetStopAfter(api.control, TRY(Resolve(api, call)).name,
-                            request.stop_after.value_or(0)));
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  TRY(IfExpected(api.control, call, SettingOf(name, "time limit"), [&](control::Context& context) {
+    return control::SetStopAfter(context, name, request.stop_after.value_or(0));
+  }));
   return Show(api, call);
 }
 
@@ -196,7 +215,7 @@ Result<KeyGrantsView> DeleteKey(Context& api, const Call& call) {
 Result<std::optional<std::string>> FindPublicUrl(Context& api) {
   std::optional<std::string> url;
   const auto cluster = api.cluster();
-  for (const NodeRecord& node : TRY(api.store.nodes.List())) {
+  for (const NodeRecord& node : TRY(api.store.nodes.ListWithoutUse())) {
     if (node.public_url.empty()) continue;
     url = node.public_url;
     if (ApiUrlOf(*cluster, node.name)) break;
@@ -258,6 +277,8 @@ void AddRoutes(RouteTable& table) {
   AddMetadataRoutes<FindMetadata>(table, endpoints::kNamespaceMetadata);
   AllowExpect(table, endpoints::kSetLimits);
   AllowExpect(table, endpoints::kSetBudget);
+  AllowExpect(table, endpoints::kSetNamespaceReach);
+  AllowExpect(table, endpoints::kSetNamespaceStopAfter);
 }
 
 }  // namespace sf::api::namespaces

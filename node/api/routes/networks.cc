@@ -11,6 +11,7 @@
 #include "node/control/networks/network_edits.h"
 #include "node/control/networks/network_request.h"
 #include "node/control/networks/networks.h"
+#include "node/store/row_lock.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/networks.h"
 
@@ -24,7 +25,8 @@ Result<NetworkView> Create(Context& api, const Call& call) {
 Answer List(Context& api, const Call& call, const ListQuery& query) {
   store::NetworkFilter filter;
   filter.with_deleted = query.all;
-  return AnswerWithAll(call, api.store.networks, filter, TRY(ListedOwners(call, query)));
+  return AnswerWithAll(call, api.store.networks, filter, TRY(ListedOwners(call, query)),
+                       [](const Network&) { return nlohmann::json(); });
 }
 
 /// The caller's network {ref}, a UUID or a name. Of several with one name, those in state
@@ -71,7 +73,7 @@ Result<NetworkView> Undelete(Context& api, const Call& call) {
 }
 
 Result<Network> LockAndFind(store::Store& store, const NetworkId& id) {
-  TRY(store::LockObject(store, store::kNetworkMetadata, id.value));
+  TRY(store::LockRow(store.database, store::kNetworkRows, id));
   return store.networks.Find(id);
 }
 

@@ -2,8 +2,10 @@
 // /nodes, /members and /admin/locks, for administrators.
 #include "node/types/endpoints/nodes.h"
 #include <algorithm>
+#include "node/api/forwarding/peer_blobs.h"
 #include "node/api/resources.h"
 #include "node/base/uuid.h"
+#include "node/control/nodes/evacuation.h"
 #include "node/control/nodes/nodes.h"
 #include "node/types/action.h"
 
@@ -83,6 +85,35 @@ Result<std::vector<InstanceView>> Drain(Context& api, const Call& call) {
   return ViewAll(TRY(api.store.instances.List(filter)));
 }
 
+Result<std::vector<MoveView>> Evacuate(Context& api, const Call& call,
+                                       const NodeEvacuation& request) {
+  const NodeId node = TRY(Find(api, call)).name;
+  return RunOrTry<std::vector<MoveView>>(api, request.dry_run, [&](control::Context& context) {
+    return control::EvacuateNode(context, node);
+  });
+}
+
+/// A disaster recovery has deleted the node, so it is not looked up here.
+Result<std::vector<RecoveryView>> Recover(Context& api, const Call& call,
+                                          const NodeRecovery& request) {
+  const NodeId node = NameOf(call.names.at(0), *api.rows.Last());
+  return RunOrTry<std::vector<RecoveryView>>(api, request.dry_run, [&](control::Context& context) {
+    return control::RecoverNode(context, node, request.rebuild, call.warnings);
+  });
+}
+
+/// Unlike those of blobs, these streams have no limit here, because a node begins few moves at
+/// once.
+Answer SendMovingFile(Context& api, const Call& call) {
+  if (!IsPeer(call.caller))
+    return Fail(Code::kForbidden, "only a node may read the files of a move");
+  http::Response response;
+  response.content_type = "application/octet-stream";
+  response.stream = TRY(api.moving_file(call.caller.via, InstanceId(call.names.at(0)),
+                                        call.names.at(1), call.names.at(2)));
+  return response;
+}
+
 Result<NodeContentsView> ShowContents(Context& api, const Call& call) {
   const NodeId node = TRY(Find(api, call)).name;
   NodeContentsView contents;
@@ -145,6 +176,9 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kGetNodeContents, ShowContents);
   table.Add(endpoints::kDeleteNode, Delete);
   table.Add(endpoints::kDrainNode, Drain);
+  table.AddDelegable(endpoints::kEvacuateNode, Evacuate);
+  table.AddDelegable(endpoints::kRecoverNode, Recover);
+  table.Add(endpoints::kGetMovingFile, SendMovingFile);
   table.Add(endpoints::kUndrainNode, Undrain);
   table.Add(endpoints::kListNodeEvents, Events);
   table.Add(endpoints::kGetTrustedAuthorities, Authorities);

@@ -114,6 +114,7 @@ http::Response RootPage(bool https, std::span<const std::string_view> capabiliti
 /// Clients search the text of the root page for these, so the list must contain exactly what works
 /// here. No other word of the page may be the name of one.
 constexpr std::string_view kCapabilities[] = {"agentoperations-crud",
+                                              "agentoperations-octal-mode",
                                               "artifact-metadata",
                                               "artifact-upload-types",
                                               "blob-metadata",

@@ -30,11 +30,13 @@ Result<std::vector<InstancePortView>> List(Context& api, const Call& call) {
   return ListOf(api, call, TRY(instances::Resolve(api, call)).interfaces);
 }
 
-Edited PortOf(const Instance& instance, int port) {
-  return {fmt::format("port {}", port),
-          [id = instance.uuid, port](store::Store& store) -> Result<nlohmann::json> {
+Edited PortOf(const Instance& instance, const InstancePortCreate& wanted) {
+  const PortRange port = wanted.range();
+  return {fmt::format("port {}", ToString(port)),
+          [id = instance.uuid, port,
+           network = wanted.network](store::Store& store) -> Result<nlohmann::json> {
             TRY(store.interfaces.LockAll(id));
-            for (const Interface& interface : TRY(store.interfaces.List({.instance = id}))) {
+            for (const Interface& interface : TRY(control::InterfacesOn(store, id, network))) {
               nlohmann::json found = FindPort(interface.published, port);
               if (!found.is_null()) return found;
             }
@@ -42,14 +44,10 @@ Edited PortOf(const Instance& instance, int port) {
           }};
 }
 
-template <bool kIsPublic>
-Result<InstancePortView> Publish(Context& api, const Call& call,
-                                 const InstancePortCreate& request) {
-  InstancePortCreate wanted = request;
-  wanted.is_public = wanted.is_public || kIsPublic;
+Result<InstancePortView> Publish(Context& api, const Call& call, const InstancePortCreate& wanted) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  const Interface interface = TRY(
-      IfExpected(api.control, call, PortOf(instance, wanted.port), [&](control::Context& context) {
+  const Interface interface =
+      TRY(IfExpected(api.control, call, PortOf(instance, wanted), [&](control::Context& context) {
         return control::PublishInstancePort(context, instance, wanted);
       }));
   control::WarnOfSources(api.control, instance.uuid, call.warnings);
@@ -59,9 +57,9 @@ Result<InstancePortView> Publish(Context& api, const Call& call,
   return Fail(Code::kConflict, "port {} was closed by a concurrent request", wanted.port);
 }
 
-Result<void> Unpublish(Context& api, const Call& call, const UnpublishRequest& request) {
+Result<void> Unpublish(Context& api, const Call& call, const InstanceUnpublishRequest& request) {
   return control::UnpublishInstancePort(api.control, TRY(instances::Resolve(api, call)),
-                                        call.names.at(1), request.protocol);
+                                        call.names.at(1), request);
 }
 
 }  // namespace
@@ -80,13 +78,8 @@ std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6) {
 }
 
 PortView Describe(Context& api, const PublishedPort& port, const Network& network) {
-  PortView view{
-      .address = api.publish_address ? ToString(*api.publish_address) : network.floating_gateway,
-      .port = port.port,
-      .to = port.to,
-      .is_public = port.is_public,
-      .from = port.from,
-      .protocol = port.protocol};
+  PortView view{port,
+                api.publish_address ? ToString(*api.publish_address) : network.floating_gateway};
   if (!port.is_public) return view;
   const auto& addresses =
       view.public_addresses.emplace(PublicAddresses(api, network.netblock6.has_value()));
@@ -94,20 +87,29 @@ PortView Describe(Context& api, const PublishedPort& port, const Network& networ
   return view;
 }
 
-nlohmann::json FindPort(const std::vector<PublishedPort>& ports, int port) {
-  const auto found = std::ranges::find(ports, port, &PublishedPort::port);
+nlohmann::json FindPort(const std::vector<PublishedPort>& ports, PortRange port) {
+  const auto found = std::ranges::find(ports, port, &PublishedPort::range);
   return found == ports.end() ? nlohmann::json() : ToApi(*found);
+}
+
+std::vector<InstancePortView> OfGroup(Context& api, const Instance& instance) {
+  std::vector<InstancePortView> list;
+  if (instance.member.group.empty()) return list;
+  const auto rows = api.rows.Last();
+  const auto group = std::ranges::find(rows->groups, instance.member.group, &Group::uuid);
+  const Interface* const nic = rows->InterfaceForGroupPorts(instance);
+  if (group == rows->groups.end() || nic == nullptr) return list;
+  const Network& network = *rows->networks.find(nic->network)->second;
+  for (const PublishedPort& port : group->published)
+    list.push_back({Describe(api, port, network), nic->uuid.value, nic->network.value});
+  return list;
 }
 
 void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstancePorts, List);
-  table.AddDelegable(endpoints::kPublishInstancePort, Publish<false>);
-  table.AddDelegable(endpoints::kPublishPublicInstancePort, Publish<true>);
-  table.AddDelegable(endpoints::kRestrictInstancePort, Publish<false>);
+  table.AddDelegable(endpoints::kPublishInstancePort, Publish);
   table.AddDelegable(endpoints::kUnpublishInstancePort, Unpublish);
-  AllowExpect(table, endpoints::kPublishInstancePort);
-  AllowExpect(table, endpoints::kPublishPublicInstancePort);
-  AllowExpect(table, endpoints::kRestrictInstancePort);
+  AllowExpect(table, endpoints::kPublishInstancePort, DescribedAs<PortCreate>());
 }
 
 }  // namespace sf::api::ports

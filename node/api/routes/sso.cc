@@ -80,12 +80,16 @@ Result<SsoLoginView> Redeem(Context& api, const SsoLoginRequest& request) {
   const auto memberships =
       control::ClaimInvitations(api.control, provider, person.email, person.subject);
   const auto refuse = [&api](const Error& error) {
-    return std::unexpected(AtSsoStep("the invitation", api.self, error));
+    const char* const step = error.code == Code::kUnauthorized ? "the address" : "the invitation";
+    return std::unexpected(AtSsoStep(step, api.self, error));
   };
   if (!memberships) return refuse(memberships.error());
   const std::chrono::seconds lifetime =
       request.for_cli ? Auth::kCliLoginLifetime : Auth::kSessionLifetime;
-  SsoLoginView view{person.email, lifetime.count()};
+  SsoLoginView view{.email = person.email,
+                    .expires_in = lifetime.count(),
+                    .auth_age = person.auth_age,
+                    .logout_url = person.logout_url};
   for (const store::Membership& one : *memberships) {
     if (Auth::HasExpired(one.key)) continue;
     view.namespaces.push_back({one.name_space.value,

@@ -133,7 +133,8 @@ Answer WithFile(Context& api, const Call& call, const std::optional<std::string>
                 const std::optional<std::string>& blob_uuid,
                 const std::function<Answer(const control::GivenFile&)>& use) {
   if (blob_uuid && !upload_uuid) {
-    const StoredBlob stored = TRY(control::FindBlob(api.store.blobs, call.caller, *blob_uuid));
+    const StoredBlob stored =
+        TRY(control::FindBlobToName(api.store.blobs, call.caller, *blob_uuid));
     return use({stored.blob.uuid});
   }
   if (blob_uuid || !upload_uuid)

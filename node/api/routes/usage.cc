@@ -95,12 +95,26 @@ Result<UsageView> OfInstance(Context& api, const Call& call) {
   return View(api.usage.Of(TRY(instances::Resolve(api, call)).uuid.value));
 }
 
-PresentUsageView PresentUsage(const Instance& instance, const std::vector<UsageSample>& samples) {
+std::vector<DiskUsageView> DisksOf(const Instance& instance, const Usage& usage) {
+  std::vector<DiskUsageView> disks;
+  for (const InstanceDisk& disk : instance.disks) {
+    const auto fill = usage.disks.find(disk.device);
+    if (disk.type == "cdrom" || fill == usage.disks.end()) continue;
+    disks.push_back({disk.device, fill->second.allocated_bytes, fill->second.capacity_bytes});
+  }
+  return disks;
+}
+
+PresentUsageView PresentUsage(const Instance& instance, const std::vector<UsageSample>& samples,
+                              const compute::UsageHistory::Users& latest) {
   PresentUsageView view{instance.uuid.value, instance.spec.name, instance.spec.name_space.value,
-                        instance.spec.cpus, instance.spec.memory_mb};
+                        instance.node.value, instance.spec.cpus, instance.spec.memory_mb};
+  if (const auto usage = latest.find(instance.uuid.value); usage != latest.end())
+    view.disks = DisksOf(instance, usage->second);
   if (samples.empty()) return view;
   view.busy_cpus = BusyCpus(samples.back());
   view.guest_memory = GuestMemory(samples.back());
+  view.disk_rate = std::llround(samples.back().read_rate + samples.back().written_rate);
   return view;
 }
 
@@ -130,12 +144,13 @@ Result<std::vector<PresentUsageView>> OfAllInstances(Context& api, const Call& c
   auto instances = TRY(ListRows(call, api.store.instances, filter, TRY(ListedOwners(call, scope))));
   std::erase_if(instances, [](const Instance& one) { return one.power_state != PowerState::kOn; });
   const auto elsewhere = UsageElsewhere(api, call, instances);
+  const auto latest = api.usage.latest();
   std::vector<PresentUsageView> list;
   for (const Instance& instance : instances) {
     const auto found = elsewhere.find(instance.uuid.value);
     list.push_back(found != elsewhere.end()
                        ? found->second
-                       : PresentUsage(instance, api.usage.Of(instance.uuid.value)));
+                       : PresentUsage(instance, api.usage.Of(instance.uuid.value), latest));
   }
   std::stable_sort(list.begin(), list.end(), [](const auto& one, const auto& other) {
     return one.busy_cpus > other.busy_cpus;

@@ -16,7 +16,7 @@ namespace {
 using NamesAt = std::function<std::vector<std::string>(std::string_view noun)>;
 
 bool IsPlain(const std::string& name) {
-  return !name.empty() && HasOnlyAlphanumerics(name, "-_.:@");
+  return !name.empty() && HasOnlyAlphanumerics(name, "-_.:@/");
 }
 
 /// The command line before the word to complete.
@@ -24,6 +24,7 @@ struct Given {
   const Noun* noun = nullptr;
   const Verb* verb = nullptr;
   std::size_t places = 0;           ///< parameters before the word, without flags
+  std::string object = {};          ///< the first of them
   const Parameter* flag = nullptr;  ///< the word is the value of this flag
   bool other_value = false;         ///< the word is the value of a global flag
   std::string other_command = {};   ///< the only word, if the table of verbs lacks it
@@ -54,8 +55,8 @@ void Take(const std::string& word, Given& given) {
   } else if (given.verb == nullptr) {
     given.verb = FindVerb(*given.noun, VerbMeantBy(word));
     given.lost |= given.verb == nullptr;
-  } else {
-    ++given.places;
+  } else if (given.places++ == 0) {
+    given.object = word;
   }
 }
 
@@ -73,14 +74,48 @@ std::vector<std::string> GuestLocations(std::string_view last, const NamesAt& na
   return names;
 }
 
+/// Returns snapshots and kept disks, each as INSTANCE/NAME.
+std::vector<std::string> RestorableNames(const NamesAt& names_at) {
+  std::vector<std::string> names = names_at(kSnapshotNames);
+  names.append_range(names_at(kKeptDiskNames));
+  return PlainNames(std::move(names));
+}
+
 /// The names of a noun's objects, if the parameter is called like the noun.
 std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& names_at) {
   const std::string key = parameter.Key();
+  if (key == "tag" || key == "tags") return PlainNames(names_at(kTagNames));
+  if (parameter.name == "--snapshot") return RestorableNames(names_at);
   const bool is_group = parameter.ValueName() == "GROUP";
   const Noun* const noun = FindNoun(key == "floated" ? "network" : is_group ? "group" : key);
   const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
   if (!is_image && (noun == nullptr || noun->names == nullptr)) return {};
   return PlainNames(names_at(is_image ? "image" : noun->name));
+}
+
+std::vector<std::string> SnapshotNamesOf(const std::string& instance, const NamesAt& names_at) {
+  std::vector<std::string> names;
+  for (const std::string& name : RestorableNames(names_at)) {
+    if (name.starts_with(instance + "/")) names.push_back(name.substr(instance.size() + 1));
+  }
+  return names;
+}
+
+/// The candidates for a word of a verb that is neither a flag nor the value of one.
+std::vector<std::string> ArgumentsOf(const Given& given, const NamesAt& names_at) {
+  const std::string_view verb = given.verb->name;
+  if ((verb == "restore" || verb == "delete-snapshot") && given.places == 1)
+    return SnapshotNamesOf(given.object, names_at);
+  std::size_t place = 0;
+  for (const Parameter& parameter : given.verb->parameters) {
+    // All words from its place on are tags.
+    if (parameter.IsFlag() || (place++ != given.places && parameter.Key() != "tags")) continue;
+    auto names = NamesOf(parameter, names_at);
+    if (verb == "download" && parameter.Key() == "image")
+      names.append_range(PlainNames(names_at(kSnapshotNames)));
+    return names;
+  }
+  return {};
 }
 
 std::vector<std::string> Candidates(const Given& given, std::string_view last,
@@ -108,10 +143,7 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
       if (!verb.is_hidden) words.emplace_back(verb.name);
     }
   } else {
-    std::size_t place = 0;
-    for (const Parameter& parameter : given.verb->parameters) {
-      if (!parameter.IsFlag() && place++ == given.places) return NamesOf(parameter, names_at);
-    }
+    return ArgumentsOf(given, names_at);
   }
   return words;
 }

@@ -10,8 +10,11 @@
 
 namespace sf::cli {
 
-/// Complete() asks for this in place of a noun, to get the names of the stored logins.
+// Complete() asks for these in place of a noun.
 inline constexpr std::string_view kStoredLogins = "logins";
+inline constexpr std::string_view kSnapshotNames = "snapshots";  ///< each as INSTANCE/SNAPSHOT
+inline constexpr std::string_view kKeptDiskNames = "kept";       ///< likewise
+inline constexpr std::string_view kTagNames = "tags";
 
 /// Returns the values of the global flags among `words`, which need not be a whole command.
 Arguments GlobalFlagsAmong(const std::vector<std::string>& words);

@@ -7,6 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "node/base/number.h"
+#include "node/cli/output/output.h"
+
 namespace sf::cli {
 namespace {
 
@@ -29,6 +32,19 @@ std::optional<std::string> FlagFor(const Verb& verb, std::string_view field) {
   return found->Key();
 }
 
+/// The node gives a range in seconds, which nobody has typed.
+std::string WithDurations(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789";
+  std::string written;
+  for (std::size_t at = 0; (at = text.find_first_of(kDigits)) != std::string_view::npos;) {
+    const std::string_view number = text.substr(at, text.find_first_not_of(kDigits, at) - at);
+    written.append(text.substr(0, at));
+    written += DurationInWords(ToNumber<std::int64_t>(number).value_or(0));
+    text.remove_prefix(at + number.size());
+  }
+  return written.append(text);
+}
+
 }  // namespace
 
 Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error) {
@@ -36,6 +52,11 @@ Error InTermsOfFlags(const Verb& verb, const Arguments& given, Error error) {
   const auto flag = FlagFor(verb, error.field);
   if (!flag || !(given.contains(*flag) || error.field_missing)) return error;
   std::string rest = error.message.substr(error.field.size());
+  const auto is_duration = [&flag](const Parameter& one) {
+    return one.type == Type::kSeconds && one.Key() == *flag;
+  };
+  if (rest.contains("must be between") && std::ranges::any_of(verb.parameters, is_duration))
+    rest = WithDurations(rest);
   const auto other = error.other_field.empty() ? std::nullopt : FlagFor(verb, error.other_field);
   if (const std::size_t at = rest.find(error.other_field); other && at != std::string::npos)
     rest.replace(at, error.other_field.size(), "--" + *other);

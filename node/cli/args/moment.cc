@@ -67,6 +67,9 @@ std::optional<Moment> ReadEpoch(std::string_view text) {
 std::optional<Moment> ReadMoment(std::string_view text, std::time_t now) {
   std::string rest = Lowered(Trimmed(text));
   if (const auto epoch = ReadEpoch(rest)) return epoch;
+  if (rest == "now") return Moment{now};
+  if (std::min(rest.find_first_not_of("0123456789"), rest.size()) == kDigitsOfDate)
+    rest.insert(6, "-").insert(4, "-");
   std::tm parts{};
   ::localtime_r(&now, &parts);
   parts.tm_hour = parts.tm_min = parts.tm_sec = 0;

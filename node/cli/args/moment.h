@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <ctime>
 #include <optional>
@@ -15,9 +16,11 @@ struct Moment {
   bool may_be_utc = false;
 };
 
+inline constexpr std::size_t kDigitsOfDate = 8;  ///< as in 20270109
+
 /// Reads a date, a time of today, or both, as in ISO 8601 and as sf and the page print them. It
-/// also reads "today", "yesterday" and seconds since 1970. A zone is Z, UTC, an offset such as
-/// +01:00, or the short name of the local one. Without a zone, the time is local.
+/// also reads "now", "today", "yesterday" and seconds since 1970. A zone is Z, UTC, an offset such
+/// as +01:00, or the short name of the local one. Without a zone, the time is local.
 std::optional<Moment> ReadMoment(std::string_view text, std::time_t now);
 
 }  // namespace sf::cli

@@ -11,7 +11,6 @@
 #include "node/cli/args/completion.h"
 #include "node/cli/args/global_flags.h"
 #include "node/cli/args/verb.h"
-#include "node/cli/verbs/rebuild.h"
 
 namespace sf::cli {
 namespace {
@@ -82,7 +81,7 @@ std::string NearestOf(const Words& candidates, std::string_view word) {
       {"inspect", "show"},      {"restart", "reboot"},  {"shutdown", "stop"},
       {"logs", "consoledata"},  {"cp", "upload"},       {"scale", "set"},
       {"update", "set"},        {"--ram", "--memory"},  {"passwd", "password"},
-      {"rollback", "restore"},  {"revert", "restore"}};
+      {"rollback", "restore"},  {"revert", "restore"},  {"undelete", "restore"}};
   for (const auto& [other, ours] : kElsewhere) {
     if (word == other && IsOneOf(candidates, ours)) return ours;
   }
@@ -185,14 +184,19 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
   const std::string first = places.empty() ? "" : words[places[0]];
   const std::string second = places.size() < 2 ? "" : words[places[1]];
   const Noun* const noun = FindNoun(first);
-  if (first == "resize" || (first == "instance" && second == "resize"))
-    return "; to resize an instance and keep its data: " + WayToKeepData("INSTANCE") +
-           " --memory 4G --disk-size 40G";
+  const std::string& deed = first == "instance" ? second : first;
+  if (deed == "resize")
+    return "; to resize an instance: sf instance set INSTANCE --memory 4G --disk-size 40G";
+  if (deed == "move" || deed == "migrate")
+    return "; to move an instance: sf instance set INSTANCE -p NODE";
+  if (deed == "rename") return "; to rename an instance: sf instance set INSTANCE --name NAME";
   if (first == "whoami" || first == "quota" || first == "quotas" || first == "limits")
     return "; sf namespace show prints your namespace and its quota";
   if (first == "clone" || (first == "instance" && second == "clone"))
     return "; to clone an instance: sf instance snapshot INSTANCE NAME, then sf instance create "
            "COPY --snapshot INSTANCE/NAME";
+  if (first == "import" || (noun != nullptr && second == "import"))
+    return "; to import a disk: sf image add NAME FILE; to apply an export: sf apply FILE";
   std::string meant;
   if (unknown.starts_with('-')) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);

@@ -104,14 +104,9 @@ const std::vector<std::string>& All(const Arguments& arguments, std::string_view
 }
 
 const std::vector<Noun>& Nouns() {
-  const auto rare = [](Noun noun) {
-    noun.is_rare = true;
-    return noun;
-  };
-  static const std::vector<Noun> nouns = {InstanceNoun(),   ImageNoun(),      GroupNoun(),
-                                          NetworkNoun(),    InterfaceNoun(),  NamespaceNoun(),
-                                          SsoNoun(),        NodeNoun(),       rare(ArtifactNoun()),
-                                          rare(BlobNoun()), rare(LabelNoun())};
+  static const std::vector<Noun> nouns = {InstanceNoun(), ImageNoun(),     GroupNoun(),
+                                          NetworkNoun(),  InterfaceNoun(), NamespaceNoun(),
+                                          SsoNoun(),      NodeNoun()};
   return nouns;
 }
 
@@ -181,14 +176,16 @@ Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint
 
 Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                      std::string_view example) {
-  return MakeVerb(
-      "set-metadata", metadata.set,
-      "Set a metadata entry. The values of tags and affinity are JSON.", example, Nothing(),
-      {{noun, "its name or UUID"}, {"key", "name of the entry"}, {"value", "its new value"}},
-      [](const Arguments& given) -> Result<json> {
-        json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
-        return ToApi(MetadataValueRequest{std::move(value)});
-      });
+  return MakeVerb("set-metadata", metadata.set,
+                  "Set a metadata entry. The values of tags and affinity are JSON.", example,
+                  Nothing(),
+                  {{noun, "its name or UUID"},
+                   {"key", "name of the entry"},
+                   MayBeEmpty({"value", "its new value"})},
+                  [](const Arguments& given) -> Result<json> {
+                    json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
+                    return ToApi(MetadataValueRequest{std::move(value)});
+                  });
 }
 
 Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
@@ -252,7 +249,8 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   constexpr std::pair<const char*, const char*> kExclusive[] = {
       {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},
       {"soft", "hard"},         {"dhcp", "no-dhcp"},
-      {"nat", "no-nat"},        {"agent", "no-agent"}};
+      {"nat", "no-nat"},        {"dns", "no-dns"},
+      {"agent", "no-agent"}};
   for (const auto& [flag, other] : kExclusive) {
     if (Has(arguments, flag) && Has(arguments, other))
       return Fail(Code::kInvalid, "--{} cannot be combined with --{}", flag, other);

@@ -39,6 +39,7 @@ struct Parameter {
   FieldPath field = {};  ///< of the request's body, if it is copied there
   Type type = Type::kText;
   bool is_hidden = false;  ///< Only the reference lists it.
+  bool may_be_empty = false;
 
   bool IsFlag() const { return name.starts_with('-'); }
   bool IsRequired() const { return !IsFlag() && !name.starts_with('['); }
@@ -134,7 +135,6 @@ struct Noun {
   std::string_view help;
   std::vector<std::string> (*names)(ApiClient&);  ///< Lists its objects for completion, if set.
   std::vector<Verb> verbs;
-  bool is_rare = false;  ///< The help lists it at the end.
 };
 
 /// Returns the `kName` of each object that `kEndpoint` lists, or nothing if the call fails.
@@ -153,9 +153,6 @@ Noun ImageNoun();
 Noun NetworkNoun();
 Noun InterfaceNoun();
 Noun NamespaceNoun();
-Noun ArtifactNoun();
-Noun BlobNoun();
-Noun LabelNoun();
 Noun NodeNoun();
 Noun SsoNoun();
 const std::vector<Noun>& Nouns();
@@ -202,6 +199,12 @@ template <class Declared>
 Declared Hidden(Declared declared) {
   declared.is_hidden = true;
   return declared;
+}
+
+/// Lets a parameter take '', which sf otherwise refuses.
+inline Parameter MayBeEmpty(Parameter parameter) {
+  parameter.may_be_empty = true;
+  return parameter;
 }
 
 /// Verbs that several nouns have.

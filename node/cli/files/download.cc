@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/files/download.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <ranges>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
@@ -13,6 +17,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/program.h"
 #include "node/types/endpoints/images.h"
+#include "node/types/snapshot_files.h"
 
 namespace sf::cli {
 namespace {
@@ -74,8 +79,60 @@ Result<void> DownloadMerged(ApiClient& client, const BlobView& blob,
 
 /// The metadata of a named snapshot has the blob of each device.
 bool HasSeveralDisks(const ArtifactView& artifact) {
-  const auto others = artifact.metadata.count("nvram") + artifact.metadata.count("tpm");
+  const auto others = artifact.metadata.count(kNvramDevice) + artifact.metadata.count(kTpmDevice);
   return artifact.source_url.starts_with("sf://snapshots/") && artifact.blobs.size() > others + 1;
+}
+
+/// One file of a named snapshot.
+struct SnapshotPart {
+  std::string device;
+  std::string blob;
+  std::string extension = {};  ///< Only a part that is no disk has its own.
+
+  bool is_disk() const { return extension.empty(); }
+};
+
+/// Returns all parts, the disks first, or else only `device`.
+Result<std::vector<SnapshotPart>> ChooseParts(const NamedSnapshotView& snapshot,
+                                              const std::string& device) {
+  std::vector<SnapshotPart> parts;
+  for (const SnapshotDiskView& disk : snapshot.disks)
+    parts.push_back({disk.device, disk.blob_uuid});
+  if (snapshot.nvram_blob_uuid) parts.push_back({kNvramDevice, *snapshot.nvram_blob_uuid, ".fd"});
+  if (snapshot.tpm_blob_uuid) parts.push_back({kTpmDevice, *snapshot.tpm_blob_uuid, ".state"});
+  if (device.empty()) return parts;
+  const auto chosen = std::ranges::find(parts, device, &SnapshotPart::device);
+  if (chosen != parts.end()) return std::vector{*chosen};
+  return Fail(Code::kNotFound, "snapshot {} has no disk '{}'; it has {}", snapshot.name, device,
+              fmt::join(std::views::transform(parts, &SnapshotPart::device), ", "));
+}
+
+/// Standard output takes one file, so it gets the disk.
+Result<void> KeepOnlyFirst(const NamedSnapshotView& snapshot, std::vector<SnapshotPart>& parts) {
+  if (parts.size() < 2) return {};
+  if (parts[1].is_disk()) {
+    return Fail(Code::kInvalid,
+                "snapshot {} has several disks: specify a file or directory, not standard output",
+                snapshot.name);
+  }
+  for (const SnapshotPart& part : parts | std::views::drop(1))
+    Warn(fmt::format("this is only the disk; also download --device {}", part.device));
+  parts.resize(1);
+  return {};
+}
+
+Result<void> DownloadPart(ApiClient& client, const SnapshotPart& part,
+                          const std::filesystem::path& path) {
+  if (part.is_disk())
+    return DownloadBlob(client, TRY(client.Call(endpoints::kGetBlob, {part.blob})), path);
+  std::string content;
+  TRY(client.Fetch(part.blob, [&content](std::string_view bytes) -> Result<void> {
+    content += bytes;
+    return {};
+  }));
+  // The state of a TPM has the keys of encrypted disks.
+  return WriteDownload([&content](const auto& sink) { return sink(WithoutSnapshotMark(content)); },
+                       path, part.device == kTpmDevice ? 0600 : 0666);
 }
 
 }  // namespace
@@ -136,34 +193,32 @@ Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
 }
 
 Result<void> DownloadSnapshot(ApiClient& client, const NamedSnapshotView& snapshot,
-                              const std::filesystem::path& path) {
+                              const std::string& device, const std::filesystem::path& path) {
   if (!snapshot.IsRestorable()) {
     return Fail(Code::kConflict, "snapshot {} cannot be downloaded: {}", snapshot.name,
                 snapshot.error_message.value_or("it is still in progress"));
   }
-  if (path == "-" && snapshot.disks.size() > 1)
-    return Fail(Code::kInvalid,
-                "snapshot {} has several disks: specify a file or directory, not standard output",
-                snapshot.name);
+  auto parts = TRY(ChooseParts(snapshot, device));
+  if (path == "-") TRY(KeepOnlyFirst(snapshot, parts));
   std::error_code ignored;
   const bool is_folder = std::filesystem::is_directory(path, ignored);
   std::vector<std::filesystem::path> files;
-  for (const SnapshotDiskView& disk : snapshot.disks) {
+  for (const SnapshotPart& part : parts) {
     std::filesystem::path file = path;
     if (is_folder) {
-      file /= fmt::format("{}-{}-{}.qcow2", snapshot.instance_name, snapshot.name, disk.device);
+      file /= fmt::format("{}-{}-{}{}", snapshot.instance_name, snapshot.name, part.device,
+                          part.is_disk() ? ".qcow2" : part.extension);
     } else if (!files.empty()) {
       file.replace_filename(
-          fmt::format("{}-{}{}", path.stem().string(), disk.device, path.extension().string()));
+          fmt::format("{}-{}{}", path.stem().string(), part.device,
+                      part.is_disk() ? path.extension().string() : part.extension));
     }
     if (file != "-") TRY(CheckIsFree(file));
     files.push_back(file);
   }
-  for (std::size_t i = 0; i < files.size(); ++i) {
-    TRY(DownloadBlob(client, TRY(client.Call(endpoints::kGetBlob, {snapshot.disks[i].blob_uuid})),
-                     files[i]));
-    if (files.size() > 1)
-      Hint(fmt::format("{} is in {}", snapshot.disks[i].device, files[i].string()));
+  for (const auto& [part, file] : std::views::zip(parts, files)) {
+    TRY(DownloadPart(client, part, file));
+    if (files.size() > 1) Hint(fmt::format("{} is in {}", part.device, file.string()));
   }
   return {};
 }

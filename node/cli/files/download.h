@@ -27,9 +27,9 @@ Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::pat
 Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
                             const std::filesystem::path& path);
 
-/// Writes each disk as a standalone file: into a folder, or the first one to `path`, and the others
-/// beside it with their devices in their names.
+/// Writes each part, or else only `device`, as a standalone file: into a folder, or the first one
+/// to `path`, and the others beside it with their devices in their names.
 Result<void> DownloadSnapshot(ApiClient& client, const NamedSnapshotView& snapshot,
-                              const std::filesystem::path& path);
+                              const std::string& device, const std::filesystem::path& path);
 
 }  // namespace sf::cli

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/files/file_tree.h"
 #include "node/cli/files/upload.h"
@@ -66,6 +67,10 @@ Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::stri
   return client.Call(endpoints::kGetImage, {name}, {}, {.text = text});
 }
 
+bool MeansOtherFile(const std::string& name, const Result<ImageView>& image) {
+  return !image && image.error().code == Code::kNotFound && IsUuid(name);
+}
+
 Result<void> CheckNewImageName(ApiClient& client, const std::string& name) {
   const auto short_names = TRY(client.Call(endpoints::kListImageNames));
   return CheckImageName(name, std::ranges::contains(short_names, Lowered(name), &ImageView::name));
@@ -81,6 +86,13 @@ Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url) {
   TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, is_fetched,
             /*text=*/nullptr, client::kMaxRestart));
   return artifact;
+}
+
+Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
+  if (artifact.error_message) return Fail(Code::kConflict, "{}", *artifact.error_message);
+  if (NewestVersionOf(artifact).virtual_size != 0) return {};
+  return Fail(Code::kConflict, "{} is not a disk image, is truncated, or refers to other files",
+              WithoutQueries(url));
 }
 
 Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request) {

@@ -16,11 +16,18 @@ namespace sf::cli {
 /// Returns the image that `name` means. kNotFound lists near names. `text` gets the node's answer.
 Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::string* text = nullptr);
 
+/// Returns whether `name` can only mean a row of `sf image list --other`. `image` is the result of
+/// AskImage().
+bool MeansOtherFile(const std::string& name, const Result<ImageView>& image);
+
 /// Returns kInvalid for a name that NameImage() would refuse, before a long upload or build.
 Result<void> CheckNewImageName(ApiClient& client, const std::string& name);
 
 /// Has the cluster fetch or check the file at a URL or short name. Returns its artifact.
 Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url);
+
+/// Returns kConflict unless the last fetch of `url`, whose `artifact` this is, gave a disk image.
+Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url);
 
 /// Makes `name` mean the file of `request`, and waits while the cluster inspects that.
 Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request);

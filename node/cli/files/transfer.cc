@@ -110,7 +110,8 @@ Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std
   return Fail(Code::kConflict, "{}", sent ? kNotCopied : sent.error().message);
 }
 
-Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival) {
+Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival,
+                     SpareSession* spare) {
   Pipe pipe = TRY(MakePipe());
   ReplacedFiles replaced;
   Arrival watched = arrival;
@@ -125,7 +126,9 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
     return done;
   });
   const auto packed =
-      ssh.Run(script, {.input = NoInput(), .output = pipe.to.get(), .verifies_output = true});
+      spare != nullptr && spare->is_open()
+          ? spare->Run(script, pipe.to.get(), ssh.check())
+          : ssh.Run(script, {.input = NoInput(), .output = pipe.to.get(), .verifies_output = true});
   pipe.to = FileDescriptor();
   auto done = unpacked.get();
   if (!packed) return std::unexpected(packed.error());

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/cli/files/unpack.h"
+#include "node/cli/run/spare_session.h"
 #include "node/cli/ssh/ssh_session.h"
 
 // Folders travel to and from a guest as tar archives.
@@ -22,7 +23,8 @@ Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std
 Result<FileTree> ReadFilesToSend(const std::string& source);
 
 /// Unpacks the archive that `script` writes with `print_roots` and `pack`. Returns kNotFound if it
-/// writes nothing.
-Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival);
+/// writes nothing. The script runs in `spare`, if that is open.
+Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival,
+                     SpareSession* spare = nullptr);
 
 }  // namespace sf::cli

@@ -103,11 +103,11 @@ Result<void> WithUpload(ApiClient& client, const std::string& path, const std::s
 }
 
 Result<ArtifactView> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
-                                const UploadTarget& target, std::string* text) {
+                                const UploadTarget& target) {
   Result<ArtifactView> made;
   TRY(WithUpload(client, path, name, target, [&](const std::string& upload) -> Result<void> {
     for (int attempt = 1;; ++attempt) {
-      made = client.Call(endpoints::kFinishUpload, {name}, {target, upload}, {.text = text});
+      made = client.Call(endpoints::kFinishUpload, {name}, {target, upload});
       if (made) return {};
       if (made.error().code != Code::kUnavailable || attempt == kAttempts)
         return std::unexpected(made.error());

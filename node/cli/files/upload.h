@@ -23,8 +23,8 @@ Result<void> WithUpload(ApiClient& client, const std::string& path, const std::s
                         const UploadTarget& target,
                         const std::function<Result<void>(const std::string& upload)>& use);
 
-/// Makes such an upload that artifact. `text` gets the node's own answer.
+/// Makes such an upload that artifact.
 Result<ArtifactView> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
-                                const UploadTarget& target, std::string* text = nullptr);
+                                const UploadTarget& target);
 
 }  // namespace sf::cli

@@ -8,6 +8,7 @@
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
+#include "node/cli/lab/lab_file.h"
 #include "node/types/codec.h"
 #include "node/types/group.h"
 #include "node/types/instance.h"
@@ -25,14 +26,23 @@ json RequestFor(const Sources& sources) {
 }
 
 PortCreate RequestFor(const PublishedPort& port) {
-  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public,
+  return {port.port,
+          port.to == port.port ? std::nullopt : std::optional(port.to),
+          port.is_public,
           RequestFor(port.from),
-          port.protocol == Protocol::kBoth ? std::nullopt : std::optional(port.protocol)};
+          port.protocol == Protocol::kBoth ? std::nullopt : std::optional(port.protocol),
+          port.last_port == 0 ? std::nullopt : std::optional(port.last_port)};
 }
 
 /// In another namespace, the address is new, so the file must name its ports.
 json OpenPortsFor(bool floats, const json& ports) {
   return floats && ports.is_null() ? json("all") : ports;
+}
+
+/// The original's clients send empty texts for a default, but a file must not have them.
+void DropEmptyFields(json& object) {
+  std::erase_if(object.get_ref<json::object_t&>(),
+                [](const auto& field) { return IsEmptyValue(field.second); });
 }
 
 /// The long form needs CPUs and memory even if they are the defaults.
@@ -41,6 +51,11 @@ json MachineEntry(const Machine& machine) {
   json entry = ToApi(machine, Spelling::kShortest);
   entry["cpus"] = machine.cpus;
   entry["memory"] = machine.memory_mb;
+  if (entry.contains("delete_after")) entry["delete_after"] = ShortTime(machine.delete_after_s);
+  if (entry.contains("snapshots"))
+    entry["snapshots"]["every"] = ShortTime(entry["snapshots"]["every"]);
+  DropEmptyFields(entry);
+  for (json& disk : entry["disk"]) DropEmptyFields(disk);
   if (!machine.windows) return entry;
   // Windows has other defaults, so the usual ones must be named.
   entry.update({{"uefi", machine.uefi},
@@ -56,10 +71,13 @@ json EntryFor(const NetworkView& view, const std::vector<DnsEntry>& dns) {
   static_cast<NetworkSettings&>(request) = static_cast<const NetworkSettings&>(view);
   request.metadata.erase(kLabOwner);
   request.dns = dns;
-  return ToApi(request, Spelling::kShortest);
+  json entry = ToApi(request, Spelling::kShortest);
+  // Lab files have another default than the API.
+  if (!view.bridge) entry["provide_dns"] = view.provide_dns;
+  return entry;
 }
 
-// The file may be for another namespace, so it names networks, and leaves MAC addresses out.
+// The file may be for another namespace, so it names networks, and leaves random MAC addresses out.
 json EntryFor(const InstanceView& view, const LabObjects& present) {
   InstanceCreate request;
   static_cast<InstanceSettings&>(request) = static_cast<const InstanceSettings&>(view);
@@ -71,12 +89,14 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
   request.delete_after_s = view.delete_after_s;
   request.placed_on = view.requested_placement;
   if (view.snapshots)
-    request.snapshots = {view.snapshots->every_s, view.snapshots->keep, view.snapshots->name};
+    request.snapshots = {view.snapshots->every_s, view.snapshots->keep, view.snapshots->name,
+                         view.snapshots->at};
   for (const InterfaceView& nic : view.interfaces) {
     const std::string network = present.NameOfNetwork(nic.network_uuid);
     request.interfaces.push_back(
         {.network = network,
          .address = nic.ipv4.value_or(kNoAddress),
+         .mac = nic.is_mac_chosen ? std::optional(nic.mac) : std::nullopt,
          .model = nic.model,
          .floating = nic.floating.has_value(),
          .open_ports = OpenPortsFor(nic.floating.has_value(), nic.open_ports),
@@ -135,6 +155,7 @@ void ShortenPorts(json& owner) {
   for (json& port : owner["ports"]) {
     if (port.contains("network") || port.contains("public") || port.contains("from")) continue;
     std::string word = port["port"].dump();
+    if (port.contains("last_port")) word += "-" + port["last_port"].dump();
     if (port.contains("to")) word += ":" + port["to"].dump();
     if (port.contains("protocol")) word += "/" + TextAt(port, "protocol");
     port = port.size() == 1 ? json(port["port"]) : json(word);
@@ -185,13 +206,9 @@ void UseImageField(json& machine) {
 
 void ShortenMachine(json& machine) {
   if (machine.contains("memory")) machine["memory"] = ShortMemory(machine["memory"]);
-  if (machine.contains("delete_after"))
-    machine["delete_after"] = ShortTime(machine["delete_after"]);
-  if (machine.contains("snapshots"))
-    machine["snapshots"]["every"] = ShortTime(machine["snapshots"]["every"]);
   // A text that looks like base64 would be decoded.
   const auto text = DecodeBase64(TextAt(machine, "user_data"));
-  if (text && !text->empty() && !FindBadUtf8(*text) && !DecodeBase64(*text))
+  if (text && !IsEmptyValue(*text) && !FindBadUtf8(*text) && !DecodeBase64(*text))
     machine["user_data"] = *text;
   ShortenInterfaces(machine);
   ShortenDisks(machine);
@@ -230,7 +247,6 @@ ExportedLab ToLab(const LabObjects& present,
 }
 
 json InShortForms(json lab) {
-  if (lab.contains("delete_after")) lab["delete_after"] = ShortTime(lab["delete_after"]);
   for (const std::string kind : {"instances", "groups"}) {
     if (!lab.contains(kind)) continue;
     for (json& entry : lab[kind]) {

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <functional>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "node/cli/verbs/ports.h"
 #include "node/types/group.h"
 #include "node/types/instance.h"
+#include "node/types/lab_owner.h"
 #include "node/types/network.h"
 #include "node/types/reach.h"
 
@@ -48,7 +50,9 @@ json LabSchema(const json& api) {
                 {"groups", list(GroupCreate::kSchema)}}}};
 }
 
+/// A bare number is no time, because `delete_after: 90` may mean days. Only 0 needs no unit.
 Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
+  if (text == "0") return 0;
   if (field == "memory" && !in_video) return Size(field, text, kMegabyte);
   if (field == "size" || field == "spare_disk") return Size(field, text, kGigabyte);
   if (field == "delete_after" || field == "every") return LifetimeOrNever(field, text);
@@ -59,7 +63,8 @@ Result<std::int64_t> ToInteger(const std::string& field, const std::string& text
 std::string NameOf(const Pointer& at) {
   if (at.empty()) return "the file";
   if (!ToNumber<std::size_t>(at.back())) return at.back();
-  return fmt::format("{}[{}]", at.parent_pointer().back(), at.back());
+  const Pointer list = at.parent_pointer();
+  return fmt::format("{}[{}]", list.empty() ? "the file" : list.back(), at.back());
 }
 
 bool LooksLikePath(const std::string& text) {
@@ -70,7 +75,6 @@ bool LooksLikePath(const std::string& text) {
 
 Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) {
   const std::string field = NameOf(at);
-  if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
   if (value.is_object() && field == "user_data")
     return Fail(Code::kInvalid, "user_data must be a string; start it with 'user_data: |'");
   if (value.is_structured()) return Fail(Code::kInvalid, "{} must be a single value", field);
@@ -80,13 +84,7 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     return Fail(Code::kInvalid, "{} must be true or false, not '{}'", field, text);
   }
   if (schema["type"] == "integer") {
-    // Exports have seconds. But the author of a small number means another unit.
-    constexpr int kMinute = 60;
-    const bool lacks_unit = field == "delete_after" && value > 0 && value < kMinute;
-    const bool in_video = NameOf(at.parent_pointer()) == "video";
-    const std::int64_t number = value.is_number_integer() && !lacks_unit
-                                    ? value.get<std::int64_t>()
-                                    : TRY(ToInteger(field, text, in_video));
+    const std::int64_t number = TRY(ToInteger(field, text, NameOf(at.parent_pointer()) == "video"));
     if (number >= schema.value("minimum", number)) return number;
     return Fail(Code::kInvalid, "{} must be at least {}", field, schema["minimum"].dump());
   }
@@ -95,6 +93,31 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
                 "user_data cannot name the file '{}'; put its contents below 'user_data: |'", text);
   }
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
+}
+
+/// Such fields hold anchors, as in a file of Docker Compose.
+bool IsExtension(const std::string& field) { return field.starts_with("x-"); }
+
+std::string_view AdviceForEmpty(const std::string& field) {
+  static const std::map<std::string, std::string_view> advice = {
+      {"address", "for no address, write none"},
+      {"delete_after", "write a time like 2h, or never"},
+      {"from", "to admit anybody, specify all"},
+      {"reach", "to allow nothing, write none, and to allow everything, all"},
+      {"snapshots", "to end the schedule, write never"}};
+  return advice.contains(field) ? advice.at(field) : "give it a value, or remove it";
+}
+
+/// The API takes an empty value for the default, which may open a network or delete a disk. But in
+/// a file, it is what an unset variable leaves, or a comment sign before the last entry of a list.
+Result<void> CheckNothingIsEmpty(const Document& file, const json& value, const Pointer& at) {
+  if (IsEmptyValue(value))
+    return file.Mistake(at, fmt::format("{} is empty; {}", NameOf(at), AdviceForEmpty(NameOf(at))));
+  if (!value.is_structured()) return {};
+  for (const auto& [key, part] : value.items()) {
+    if (key != "metadata" && !IsExtension(key)) TRY(CheckNothingIsEmpty(file, part, at / key));
+  }
+  return {};
 }
 
 /// Replaces the short forms that only files have by the fields of the API. Checker reports values
@@ -136,14 +159,6 @@ struct ShortForms {
     return {};
   }
 
-  /// An unset variable in a template must not leave a new port open.
-  Result<void> ExpandSources(const Pointer& at) const {
-    if (file.root.contains(at) && file.root[at].is_null())
-      return file.Mistake(at, "from is empty; to admit anybody, specify all");
-    (void)EntriesOf(at);
-    return {};
-  }
-
   Result<void> ExpandMachine(const Pointer& machine) const {
     (void)EntriesOf(machine / "devices");
     // "disk: 20G" is left to Checker, because its author may mean the size of the first disk.
@@ -154,14 +169,32 @@ struct ShortForms {
     for (const Pointer& at : EntriesOf(machine / "network")) {
       TRY(Rename(at, "name", "network_uuid"));
       (void)EntriesOf(at / "open_ports");
-      TRY(ExpandSources(at / "from"));
+      (void)EntriesOf(at / "from");
+    }
+    return {};
+  }
+
+  /// Reads the `port` of {port: 53/udp, from: …} as that word by itself would be read.
+  Result<void> ExpandPortWord(const Pointer& at) const {
+    json& entry = file.root[at];
+    const std::string word = TextAt(entry, "port");
+    if (word.empty()) return {};
+    const auto fields = PortRequest(word);
+    if (!fields) return file.Mistake(at / "port", fields.error().message);
+    entry.erase("port");
+    for (const auto& [key, value] : fields->items()) {
+      if (entry.emplace(key, value).second) continue;
+      return file.Mistake(at / key, fmt::format("{} is already given in port; keep one", key));
     }
     return {};
   }
 
   Result<void> ExpandPorts(const Pointer& ports) const {
     TRY(ExpandWords(ports, &PortRequest));
-    for (const Pointer& at : EntriesOf(ports)) TRY(ExpandSources(at / "from"));
+    for (const Pointer& at : EntriesOf(ports)) {
+      TRY(ExpandPortWord(at));
+      (void)EntriesOf(at / "from");
+    }
     return {};
   }
 
@@ -221,15 +254,14 @@ struct Checker {
       return file.Mistake(at, NameOf(at) + " must be a mapping, as in 'name: value'");
     if (!schema.contains("properties")) return {};
     const json& known = schema["properties"];
-    // Such fields hold anchors, as in a file of Docker Compose.
     std::erase_if(value.get_ref<json::object_t&>(),
-                  [](const auto& field) { return field.first.starts_with("x-"); });
+                  [](const auto& field) { return IsExtension(field.first); });
     for (const auto& [field, part] : value.items()) {
       if (!known.contains(field)) return file.Mistake(at / field, UnknownField(field, known));
       if (!part.is_null()) TRY(Check(part, known[field], at / field));
     }
     for (const std::string field : schema.value("required", json::array())) {
-      if (const json part = value.value(field, json()); part.empty() || part == json(""))
+      if (value.value(field, json()).empty())
         return file.Mistake(at, fmt::format("{} is missing in {}", field, NameOf(at)));
     }
     return {};
@@ -274,7 +306,24 @@ struct References {
   }
 };
 
+/// The dry run does not try the file's deadline, so this checks what a node would refuse there.
+Result<void> CheckNameAndLifetime(const Document& file) {
+  if (TextAt(file.root, "name").size() > kMaxLabNameBytes) {
+    return file.Mistake(Pointer("/name"),
+                        fmt::format("name must have at most {} bytes", kMaxLabNameBytes));
+  }
+  const std::int64_t lifetime = LifetimeIn(file);
+  if (lifetime == 0 || (lifetime >= kShortestNoticeS && lifetime <= kLongestLifetimeS)) return {};
+  return file.Mistake(Pointer("/delete_after"),
+                      "delete_after of a file must be at least a minute, and at most ten years");
+}
+
 }  // namespace
+
+bool IsEmptyValue(const json& value) {
+  return value.is_null() ||
+         (value.is_string() && Trimmed(value.get_ref<const std::string&>()).empty());
+}
 
 std::int64_t LifetimeIn(const Document& file) {
   const json lifetime = file.root.value("delete_after", json());
@@ -284,11 +333,10 @@ std::int64_t LifetimeIn(const Document& file) {
 Result<void> CheckLab(Document& file, const json& api) {
   json& root = file.root;
   if (root.is_null()) return file.Mistake(Pointer(), "the file is empty");
+  TRY(CheckNothingIsEmpty(file, root, Pointer()));
   TRY(ShortForms{file}.Expand());
   TRY((Checker{file, api}.Check(root, LabSchema(api), Pointer())));
-  if (const std::int64_t lifetime = LifetimeIn(file); lifetime > 0 && lifetime < kShortestNoticeS)
-    return file.Mistake(Pointer("/delete_after"),
-                        "delete_after of a file must be at least a minute");
+  TRY(CheckNameAndLifetime(file));
   References references{file};
   for (std::size_t i = 0; i < root["networks"].size(); ++i)
     TRY(references.CheckNetwork(root["networks"][i], Pointer("/networks") / i));

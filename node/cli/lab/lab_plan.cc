@@ -5,15 +5,19 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
 #include "node/base/json_text.h"
+#include "node/cli/output/output.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
 #include "node/types/group.h"
+#include "node/types/instance_request.h"
 #include "node/types/instance_view.h"
+#include "node/types/json_fields.h"
 
 namespace sf::cli {
 namespace {
@@ -40,6 +44,14 @@ Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
   return found;
 }
 
+/// If the file does not say, a new private network gets DNS. An existing one stays as it is, also
+/// when it is replaced.
+void AddDnsDefault(DryRunStep& network, const LabObjects& present) {
+  if (IsGiven(network.request, "provide_dns") || IsGiven(network.request, "bridge")) return;
+  const auto stored = std::ranges::find(present.networks, network.uuid, &NetworkView::uuid);
+  network.request["provide_dns"] = stored == present.networks.end() || stored->provide_dns;
+}
+
 void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& present,
                     const LabWish& wish, LabSteps& all) {
   const json& lab = file.root.at("name");
@@ -64,6 +76,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
     if (!wish.deletes_all) {
       json& request = made.step.request = entries[i];
       request["namespace"] = wish.name_space;
+      if (made.is_network()) AddDnsDefault(made.step, present);
       const json& owner = made.is_foreign ? made.owner : lab;
       if (!owner.is_null()) request["metadata"][kLabOwner] = owner;
     } else if (made.is_foreign) {
@@ -154,7 +167,14 @@ Result<void> CheckNetworkMayEnd(const Document& file, const LabObjects& present,
   return {};
 }
 
-Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) {
+/// Files may share a network. But a file that lists the machines of another is probably a copy,
+/// whose author expects machines of its own.
+Result<void> CheckMayUseForeign(const Document& file, const LabStep& step) {
+  if (!step.is_network() && !step.owner.is_null()) {
+    return file.Mistake(step.at,
+                        fmt::format("{} {}; give it another name, or take it over with --adopt",
+                                    step.object(), DescribeOwner(step.owner)));
+  }
   auto fields = FieldsOf(step.change);
   fields.erase("state");
   if (fields.empty()) return {};
@@ -178,10 +198,30 @@ std::vector<PublishedPort> PresentPortsOf(const LabStep& step, const LabObjects&
   return ports;
 }
 
-std::vector<PortCreate> WantedPortsOf(const LabStep& step) {
+std::vector<InstancePortCreate> WantedPortsOf(const LabStep& step) {
+  using Ports = std::vector<InstancePortCreate>;
   if (step.deletes()) return {};
-  return ReadAnswer<std::vector<PortCreate>>(step.step.request.value("ports", json::array()))
-      .value_or(std::vector<PortCreate>());
+  return ReadAnswer<Ports>(step.step.request.value("ports", json::array())).value_or(Ports());
+}
+
+/// Returns the whole entry of a file for `port`, limited to the sources `from`.
+std::string EntryWithSources(const InstancePortCreate& port, const Sources& from) {
+  const auto quoted = [](const std::string& word) {  // YAML gives a colon a meaning.
+    return word.contains(':') ? '"' + word + '"' : word;
+  };
+  const std::string word = PortAsTyped({.port = port.port,
+                                        .to = port.to.value_or(port.port),
+                                        .protocol = port.protocol.value_or(Protocol::kBoth),
+                                        .last_port = port.last_port.value_or(0)});
+  return fmt::format("{{port: {}{}{}, from: [{}]}}", quoted(word),
+                     port.is_public ? ", public: true" : "",
+                     port.network ? ", network: " + *port.network : "",
+                     fmt::join(from.netblocks() | std::views::transform(quoted), ", "));
+}
+
+bool Covers(const auto& ports, PortRange range) {
+  return std::ranges::any_of(ports,
+                             [range](const auto& one) { return one.range().Contains(range); });
 }
 
 /// Returns kInvalid if one of the `steps` takes `port` from `giver`, and omits its sources.
@@ -189,16 +229,20 @@ Result<void> CheckTakerNamesSources(const Document& file, const LabObjects& pres
                                     const std::vector<LabStep>& steps, const LabStep& giver,
                                     const PublishedPort& port) {
   for (const LabStep& step : steps) {
-    const std::vector<PortCreate> wanted = WantedPortsOf(step);
-    const auto taken = std::ranges::find(wanted, port.port, &PortCreate::port);
-    if (taken == wanted.end() || !taken->from.is_null() ||
-        std::ranges::contains(PresentPortsOf(step, present), port.port, &PublishedPort::port))
-      continue;
-    return file.Mistake(
-        step.at / "ports" / static_cast<std::size_t>(taken - wanted.begin()),
-        fmt::format("port {0} moves here from {1}, where only {2} may connect; write {{port: {0}, "
-                    "from: [{2}]}} to keep that limit, or from: all to lift it",
-                    port.port, giver.object(), SourcesInWords(port.from)));
+    const std::vector<InstancePortCreate> wanted = WantedPortsOf(step);
+    const std::vector<PublishedPort> own = PresentPortsOf(step, present);
+    for (std::size_t i = 0; i < wanted.size() && &step != &giver; ++i) {
+      const PortRange range = wanted[i].range();
+      if (!range.Overlaps(port.range()) || !wanted[i].from.is_null() || Covers(own, range))
+        continue;
+      return file.Mistake(
+          step.at / "ports" / i,
+          fmt::format(
+              "port {} moves here from {}, where only {} may connect; write {} to keep that limit, "
+              "or from: all to lift it",
+              ToString(range.Intersection(port.range())), giver.object(), SourcesInWords(port.from),
+              EntryWithSources(wanted[i], port.from)));
+    }
   }
   return {};
 }
@@ -209,8 +253,7 @@ Result<void> CheckNoMoveLiftsSources(const Document& file, const LabObjects& pre
                                      const std::vector<LabStep>& steps) {
   for (const LabStep& giver : steps) {
     for (const PublishedPort& port : PresentPortsOf(giver, present)) {
-      if (!port.from.is_all() &&
-          !std::ranges::contains(WantedPortsOf(giver), port.port, &PortCreate::port))
+      if (!port.from.is_all() && !Covers(WantedPortsOf(giver), port.range()))
         TRY(CheckTakerNamesSources(file, present, steps, giver, port));
     }
   }
@@ -247,6 +290,12 @@ LabSteps StepsFor(const Document& file, const LabObjects& present, const LabWish
   LabSteps all;
   for (const auto& kind : NamesOf(ObjectKind()))
     AddStepsOfKind(kind.value, file, present, wish, all);
+  for (LabStep& one : all.steps) {
+    one.purges = wish.purges && one.step.kind == ObjectKind::kInstance && one.step.uuid;
+    if (one.step.kind != ObjectKind::kInstance || !one.step.uuid || one.deletes()) continue;
+    one.step.request[KeyOf(&InstanceUpdate::restart)] = true;
+    if (one.purges) one.step.request[KeyOf(&InstanceUpdate::purge)] = true;
+  }
   return all;
 }
 
@@ -265,7 +314,7 @@ Result<Plan> PlanLab(const Document& file, const LabObjects& present,
                      const std::vector<LabStep>& tried) {
   Plan plan;
   for (const LabStep& step : tried) {
-    if (step.is_foreign) TRY(CheckForeignIsUnchanged(file, step));
+    if (step.is_foreign) TRY(CheckMayUseForeign(file, step));
     if (step.is_foreign || step.change.verdict == ChangeVerdict::kUnchanged) continue;
     if (step.is_network() && (step.deletes() || step.change.verdict == ChangeVerdict::kReplace))
       TRY(CheckNetworkMayEnd(file, present, tried, step));

@@ -22,6 +22,7 @@ struct LabStep {
   nlohmann::json owner = {};                   ///< This file owned the object before the run.
   /// The file does not own the object, so the object must already match the file.
   bool is_foreign = false;
+  bool purges = false;      ///< It keeps no disks of the instance that it deletes or replaces.
   StepOutcome change = {};  ///< This is the node's answer.
 
   bool deletes() const { return step.request.is_null(); }
@@ -34,6 +35,7 @@ struct LabWish {
   std::string name_space;
   bool adopts = false;  ///< The file takes over the objects that have the names of its entries.
   bool deletes_all = false;  ///< The file's objects are deleted.
+  bool purges = false;       ///< The disks of replaced and deleted instances are not kept.
 };
 
 struct LabSteps {
@@ -57,8 +59,9 @@ struct Plan {
   bool needs_confirmation = false;
 };
 
-/// `tried` has the node's answers. Returns kInvalid if the file would change an object that is not
-/// its own, delete or replace a network that is still in use, or move a port without its sources.
+/// `tried` has the node's answers. Returns kInvalid if the file lists a machine of another file,
+/// or if it would change an object that is not its own, delete or replace a network that is still
+/// in use, or move a port without its sources.
 Result<Plan> PlanLab(const Document& file, const LabObjects& present,
                      const std::vector<LabStep>& tried);
 

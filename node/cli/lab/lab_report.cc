@@ -12,7 +12,7 @@
 #include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/cli/client.h"
-#include "node/cli/verbs/rebuild.h"
+#include "node/cli/output/output.h"
 #include "node/types/group.h"
 #include "node/types/instance_view.h"
 #include "node/types/interface.h"
@@ -44,9 +44,7 @@ std::string ShowFields(const json& object, std::initializer_list<const char*> fi
 }
 
 std::string ShowPort(const json& port) {
-  std::string text = ShowAny(port["port"]);
-  if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
-  if (port.contains("protocol")) text += "/" + TextAt(port, "protocol");
+  std::string text = PortAsTyped(ReadAnswer<PublishedPort>(port).value_or(PublishedPort()));
   if (port.value("public", false)) text += " (public)";
   if (port.contains("from")) text += " from " + Joined(port["from"], " ");
   const int interface = port.value("interface", 0);
@@ -88,7 +86,8 @@ class StepDetails {
  public:
   StepDetails(const LabStep& step, const LabObjects& present) : step_(step), present_(present) {}
 
-  void AddDifferences(std::vector<std::string>& lines) const {
+  std::vector<std::string> Differences() const {
+    std::vector<std::string> lines;
     for (const Difference& difference : step_.change.differences) {
       const std::string field = difference.field.substr(difference.field.find('.') + 1);
       if (field == "metadata" || field == "dns") {
@@ -98,6 +97,7 @@ class StepDetails {
       lines.push_back(fmt::format("{}: {} -> {}{}", difference.field, Show(field, difference.from),
                                   Show(field, difference.to), Remark(field, difference)));
     }
+    return lines;
   }
 
  private:
@@ -125,6 +125,7 @@ class StepDetails {
     const bool changes_others_in_place =
         step_.change.differences.size() > 1 &&
         std::ranges::any_of(step_.change.differences, &Difference::in_place);
+    if (step_.change.verdict == ChangeVerdict::kRestart) return "";
     return !difference.in_place && changes_others_in_place ? " (cannot change in place)" : "";
   }
 
@@ -159,8 +160,9 @@ class StepDetails {
     if (field == "spare_disk") return ShowAny(value) + "G";
     if (field == "delete_after") return ShortTime(value);
     if (field == "snapshots" && value.is_object())
-      return fmt::format("{}, every {}, keeping {}", TextAt(value, "name"),
-                         ShortTime(value["every"]), ShowAny(value["keep"]));
+      return fmt::format(
+          "{}, every {}{}, keeping {}", TextAt(value, "name"), ShortTime(value["every"]),
+          value.contains("at") ? " at " + TextAt(value, "at") : "", ShowAny(value["keep"]));
     if (field == "user_data") return ShowUserData(value);
     if (field == "ssh_key") return ShowSshKeys(value);
     if (value.is_null() && (field == "open_ports" || field == "reach")) return "all";
@@ -185,8 +187,6 @@ void AddDisksOf(const InstanceView& instance, std::vector<std::string>& lines) {
     lines.push_back(
         fmt::format("loses disk {} of {} ({})", disk.device, instance.name, Joined(facts)));
   }
-  if (instance.undo_until && instance.state != InstanceState::kError)
-    lines.push_back(fmt::format("the last rebuild of {} can no longer be undone", instance.name));
 }
 
 /// A group that shrinks keeps the members from NAME-1 on.
@@ -199,34 +199,19 @@ bool EndsMember(const LabStep& group, const InstanceView& member) {
 /// Indexes the instances by their own UUID, or by that of their group.
 using InstanceIndex = std::multimap<std::string, const InstanceView*>;
 
-/// Says how the sizes and the SSH keys of an instance can change without fresh disks.
-void AddWaysToKeepData(const LabStep& step, const InstanceView& instance,
-                       std::vector<std::string>& lines) {
-  const std::string name = ReferenceTo(instance.name_space, instance.name);
-  std::string sizes;
-  bool changes_keys = false;
-  for (const Difference& difference : step.change.differences) {
-    if (difference.in_place) continue;
-    if (difference.field == "cpus") {
-      sizes += " --cpus " + ShowAny(difference.to);
-    } else if (difference.field == "memory") {
-      sizes += " --memory " + ShortMemory(difference.to);
-    } else if (difference.field == "ssh_key") {
-      changes_keys = true;
-    } else {
-      return;
-    }
-  }
-  if (changes_keys) {
-    lines.push_back(fmt::format(
-        "to keep the data: take a new key out of the file again, and use sf instance add-key {0}; "
-        "for a dropped key, first use sf instance remove-key {0}",
-        name));
-  }
-  if (!sizes.empty()) {
-    lines.push_back(fmt::format("to keep the data: sf instance stop {}, {}{}", name,
-                                WayToKeepData(name), sizes));
-  }
+/// Says how the SSH keys of an instance can change without fresh disks.
+void AddWayToKeepData(const LabStep& step, const InstanceView& instance,
+                      std::vector<std::string>& lines) {
+  const auto is_possible = [](const Difference& one) {
+    return one.in_place || one.field == "ssh_key" || one.field == "cpus" || one.field == "memory";
+  };
+  if (!FieldsOf(step.change).contains("ssh_key") ||
+      !std::ranges::all_of(step.change.differences, is_possible))
+    return;
+  lines.push_back(fmt::format(
+      "to keep the data: take a new key out of the file again, and use sf instance add-key {0}; "
+      "for a dropped key, first use sf instance remove-key {0}",
+      ReferenceTo(instance.name_space, instance.name)));
 }
 
 void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& entry) {
@@ -236,10 +221,15 @@ void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& en
     if (instance.group_uuid && !EndsMember(step, instance)) continue;
     AddDisksOf(instance, entry.details);
     entry.losers.push_back(instance.uuid);
-    if (step.step.kind == ObjectKind::kInstance) AddWaysToKeepData(step, instance, entry.details);
+    if (step.step.kind == ObjectKind::kInstance) AddWayToKeepData(step, instance, entry.details);
   }
-  if (step.change.keeps_old_disks == false)
-    entry.details.emplace_back("the old disks cannot be kept until the new instance has started");
+  if (!step.change.keeps_old_disks.has_value() || first == last) return;
+  const std::string name = ReferenceTo(first->second->name_space, step.name);
+  // The dry run of a deletion has no request, so it does not know of --purge.
+  entry.details.push_back(step.purges || step.change.undo_s == 0
+                              ? "this cannot be undone"
+                              : fmt::format("to go back within {}: sf instance restore {} --undo",
+                                            ShortTime(step.change.undo_s), name));
 }
 
 std::string LineOf(const LabStep& step) {
@@ -259,11 +249,13 @@ std::set<std::string> NamesIn(const Plan& plan, ObjectKind kind) {
 
 void AddPorts(const std::string& address, const std::vector<PublishedPort>& ports,
               std::vector<std::string>& facts) {
-  for (const auto& [port, to, is_public, from, protocol] : ports) {
-    const std::string target = fmt::format("port {}{}", to, SuffixOf(protocol));
-    facts.push_back(is_public ? fmt::format("{} at port {} of every node", target, port)
-                              : fmt::format("{} at {}:{}", target, address, port));
-    if (!from.is_all()) facts.back() += " from " + Joined(from.netblocks(), " ");
+  for (const PublishedPort& port : ports) {
+    const std::string target =
+        fmt::format("port {}{}", ToString(port.target()), SuffixOf(port.protocol));
+    const std::string number = ToString(port.range());
+    facts.push_back(port.is_public ? fmt::format("{} at port {} of every node", target, number)
+                                   : fmt::format("{} at {}:{}", target, address, number));
+    if (!port.from.is_all()) facts.back() += " from " + Joined(port.from.netblocks(), " ");
   }
 }
 
@@ -300,6 +292,10 @@ std::string NextCommand(const InstanceView& instance) {
 
 }  // namespace
 
+std::vector<std::string> DescribeDifferences(const LabStep& step, const LabObjects& present) {
+  return StepDetails(step, present).Differences();
+}
+
 std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present) {
   InstanceIndex index;
   for (const InstanceView& instance : present.instances)
@@ -308,7 +304,8 @@ std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present)
   for (const LabStep& step : plan.steps) {
     PlanEntry& entry = entries.emplace_back();
     entry.line = LineOf(step);
-    StepDetails(step, present).AddDifferences(entry.details);
+    entry.details = DescribeDifferences(step, present);
+    if (step.change.node) entry.details.push_back("moves to node " + *step.change.node);
     if (step.change.loses_disks) AddLostDisks(step, index, entry);
   }
   return entries;
@@ -325,6 +322,18 @@ std::string DescribeLoss(const std::vector<PlanEntry>& entries, const LabObjects
   if (losers.size() > names.size())
     names.push_back(fmt::format("and {} more", losers.size() - names.size()));
   return fmt::format("This deletes the disks of {}.", Joined(names));
+}
+
+std::string DescribeRestarts(const Plan& plan) {
+  std::vector<std::string> names;
+  for (const LabStep& step : plan.steps) {
+    if (step.change.restarts_guest) names.push_back(step.name);
+  }
+  if (const std::size_t count = names.size(); count > kMostNamed) {
+    names.resize(kMostNamed);
+    names.push_back(fmt::format("and {} more", count - kMostNamed));
+  }
+  return names.empty() ? "" : fmt::format("This restarts {}.", Joined(names));
 }
 
 std::vector<const InstanceView*> InstancesToName(const Plan& plan, const LabObjects& present) {

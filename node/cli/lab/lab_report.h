@@ -21,11 +21,17 @@ struct PlanEntry {
   bool operator==(const PlanEntry&) const = default;
 };
 
+/// Returns a line such as "memory: 2G -> 4G" for each difference.
+std::vector<std::string> DescribeDifferences(const LabStep& step, const LabObjects& present);
+
 /// Returns the entries in the order of the file.
 std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present);
 
 /// Returns a text such as "This deletes the disks of db and web-1."
 std::string DescribeLoss(const std::vector<PlanEntry>& entries, const LabObjects& present);
+
+/// Returns a text such as "This restarts db.", or an empty one.
+std::string DescribeRestarts(const Plan& plan);
 
 /// Returns lines that show where to reach the instances and groups that `plan` has made or changed,
 /// and that suggest the next command. `port_addresses` has the addresses of the instances'

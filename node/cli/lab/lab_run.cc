@@ -26,16 +26,29 @@ constexpr std::chrono::seconds kPatienceBetweenSteps = 10min;
 /// Holds the UUIDs of instances and groups. A group stands for its members, too.
 using Uuids = std::set<std::string>;
 
+bool IsAmong(const InstanceView& instance, const Uuids& uuids) {
+  const auto is_listed = [&uuids](const std::string& uuid) { return uuids.contains(uuid); };
+  return is_listed(instance.uuid) || std::ranges::any_of(instance.former_uuids, is_listed);
+}
+
 /// Returns the names of the objects in `uuids` on which the cluster still works, or kConflict if
 /// one has failed.
-Result<std::vector<std::string>> UnderWay(const LabObjects& present, const Uuids& uuids) {
+Result<std::vector<std::string>> UnderWay(const LabObjects& present, const Uuids& uuids,
+                                          const Uuids& restarted) {
   std::vector<std::string> names;
   for (const InstanceView& instance : present.leaving) {
     if (uuids.contains(instance.uuid) || uuids.contains(instance.group_uuid.value_or("")))
       names.push_back(instance.name);
   }
   for (const InstanceView& instance : present.instances) {
-    if (!uuids.contains(instance.uuid) || instance.state == InstanceState::kCreated) continue;
+    if (!IsAmong(instance, uuids)) continue;
+    // An earlier run may have left a failure, which does not concern this one.
+    const bool restarts = instance.restart && instance.restart->state != RestartState::kFailed;
+    if (restarts || IsAmong(instance, restarted)) {
+      if (!TRY(HasRestarted(instance))) names.push_back(instance.name);
+      continue;
+    }
+    if (instance.state == InstanceState::kCreated) continue;
     if (instance.state == InstanceState::kError)
       return Fail(Code::kConflict, "{}: {}", instance.name, instance.error_message.value_or(""));
     names.push_back(instance.name);
@@ -90,11 +103,14 @@ class Runner {
 
   Result<void> GiveUpExchangedPorts(const Plan& plan) {
     for (const LabStep& step : plan.steps) {
-      for (const int port : step.change.unpublish_first) {
+      for (const json& port : step.change.unpublish_first) {
         TRY(lock_.Keep());
-        TRY(client_.Call(step.step.kind == ObjectKind::kGroup ? endpoints::kUnpublishGroupPort
-                                                              : endpoints::kUnpublishInstancePort,
-                         {step.change.uuid, std::to_string(port)}));
+        const auto unpublish = [&](const auto& endpoint) {
+          return client_.Call(endpoint, {step.change.uuid,
+                                         port.is_string() ? port.get<std::string>() : port.dump()});
+        };
+        TRY(step.step.kind == ObjectKind::kGroup ? unpublish(endpoints::kUnpublishGroupPort)
+                                                 : unpublish(endpoints::kUnpublishInstancePort));
       }
     }
     return {};
@@ -111,6 +127,10 @@ class Runner {
     const auto concerned = Take(step);
     if (!concerned) return InFile(file_, step, concerned.error());
     if (step.is_network()) return {};
+    if (step.change.verdict == ChangeVerdict::kRestart) {
+      for (Uuids* uuids : {&restarted_, &starting_, &freeing_})
+        uuids->insert(concerned->begin(), concerned->end());
+    }
     if (step.deletes() || loses_disks) freeing_.insert(concerned->begin(), concerned->end());
     if (!step.deletes() &&
         (loses_disks || !step.step.uuid || FieldsOf(step.change).contains(KeyOf(&GroupView::keep))))
@@ -134,7 +154,7 @@ class Runner {
                        const endpoints::Operation& remove) {
     const DryRunStep& step = lab_step.step;
     if (!step.uuid) return Uuids{TRY(client_.CallWithJson(create, {}, step.request)).uuid};
-    if (lab_step.deletes()) return Delete(remove, step.kind, *step.uuid);
+    if (lab_step.deletes()) return Delete(remove, lab_step);
     // If the object has changed since the plan, the node destroys no more than the plan has shown.
     json request = step.request;
     request[KeyOf(&InstanceUpdate::replace)] =
@@ -142,13 +162,14 @@ class Runner {
     return Uuids{TRY(client_.CallWithJson(update, {*step.uuid}, request)).uuid};
   }
 
-  Result<Uuids> Delete(const endpoints::Operation& endpoint, ObjectKind kind,
-                       const std::string& uuid) {
-    const auto answer = client_.CallForText(endpoint, {uuid}, nullptr);
+  Result<Uuids> Delete(const endpoints::Operation& endpoint, const LabStep& step) {
+    const std::string uuid = step.step.uuid.value_or("");
+    const json request = step.purges ? json{{KeyOf(&InstanceDelete::purge), true}} : json();
+    const auto answer = client_.CallForText(endpoint, {uuid}, request);
     // The object may have expired since the plan was made.
     if (!answer && answer.error().code != Code::kNotFound) return std::unexpected(answer.error());
     Uuids deleted = {uuid};
-    if (!answer || kind != ObjectKind::kGroup) return deleted;
+    if (!answer || step.step.kind != ObjectKind::kGroup) return deleted;
     for (const std::string& member : TRY(ParseAnswer<std::vector<std::string>>(*answer)))
       deleted.insert(member);
     return deleted;
@@ -162,7 +183,7 @@ class Runner {
     std::size_t before = 0;
     const auto are_done = [&](Elapsed waited) -> Result<bool> {
       if (before > 0) present = TRY(ReadNamespace(client_));
-      const auto names = TRY(UnderWay(present, uuids));
+      const auto names = TRY(UnderWay(present, uuids, restarted_));
       if (names.empty()) return true;
       if (std::exchange(before, names.size()) != names.size()) moved = waited;
       if (waited - moved >= patience)
@@ -180,6 +201,7 @@ class Runner {
   ApiClient& client_;
   const Document& file_;
   LabLock& lock_;
+  Uuids restarted_;
   Uuids starting_;  ///< These must have succeeded before another disk is deleted.
   Uuids freeing_;   ///< These will free room or addresses that a later step may need.
 };

@@ -44,8 +44,9 @@ std::string QuotaSection(const NamespaceView& space, Style style) {
     const std::string limit = AmountInWords(space.limits, resource);
     const bool needs_limit = resource == "devices" && space.name != "system";
     if (limit.empty() && (used.empty() || needs_limit)) continue;
-    rows.push_back(
-        {{"RESOURCE", title}, {"USED", used}, {"LIMIT", limit.empty() ? "no limit" : limit}});
+    const char* const unset =
+        resource == "disk" && space.default_disk_quota ? "default" : "no limit";
+    rows.push_back({{"RESOURCE", title}, {"USED", used}, {"LIMIT", limit.empty() ? unset : limit}});
   }
   return Section("Quota", rows, style);
 }
@@ -59,6 +60,12 @@ std::string UseInWords(const NamespaceView& space, std::string_view resource) {
 
 std::string StopAfterInWords(const NamespaceView& space) {
   return space.stop_after ? DurationInWords(*space.stop_after) : "";
+}
+
+std::string DefaultQuotaInWords(const NamespaceView& space) {
+  if (!space.default_disk_quota) return "";
+  return fmt::format("{} GB, half of the cluster{}", *space.default_disk_quota,
+                     space.parent ? ", shared with " + *space.parent + " and its children" : "");
 }
 
 std::string BudgetSection(const NamespaceView& space, Style style) {
@@ -105,6 +112,8 @@ Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string
                        {"Trusts", space.trust.full},
                        {"May reach outside", ReachInWords(space.reach)},
                        {"Public ports", space.public_ports},
+                       {"Default disk quota", DefaultQuotaInWords(space)},
+                       {"Nested virtualization", space.nested_virtualization ? "allowed" : ""},
                        {"Instances stop after", StopAfterInWords(space)},
                        {"Metadata", space.metadata}};
   return RenderFilled(cells, style) + QuotaSection(space, style) + BudgetSection(space, style);

@@ -17,6 +17,7 @@
 #include "node/types/event.h"
 #include "node/types/interface.h"
 #include "node/types/json_fields.h"
+#include "node/types/network.h"
 #include "node/types/network_request.h"
 #include "node/types/node.h"
 
@@ -47,6 +48,20 @@ T OrEmpty(const json& value) {
   return ReadAnswer<T>(value).value_or(T());
 }
 
+std::string SourcesText(const Sources& from) {
+  return from.is_all() ? "anybody" : Plain(from.netblocks());
+}
+
+/// "443:8443 from anybody; 22 (public) from 192.0.2.0/24"
+std::string PublishedText(const std::vector<PublishedPort>& ports) {
+  std::string text;
+  for (const PublishedPort& port : ports) {
+    text += fmt::format("{}{}{} from {}", text.empty() ? "" : "; ", PortAsTyped(port),
+                        port.is_public ? " (public)" : "", SourcesText(port.from));
+  }
+  return text;
+}
+
 std::string Addresses(const std::vector<InterfaceView>& interfaces, Style style) {
   std::string text;
   for (const InterfaceView& interface : interfaces) {
@@ -56,6 +71,8 @@ std::string Addresses(const std::vector<InterfaceView>& interfaces, Style style)
       text += fmt::format(" ({}{})", *interface.floating,
                           style.columns > 0 ? ": " + AdmittedAt(interface) : "");
     }
+    if (style.columns > 0 && !interface.published.empty())
+      text += fmt::format(" (published: {})", PublishedText(interface.published));
     if (interface.ipv6) text += ", " + *interface.ipv6;
   }
   return text.empty() ? "-" : text;
@@ -107,6 +124,12 @@ std::string TextOf(const Cell& cell, Style style) {
     case Format::kAddresses:
       return Printable(Addresses(OrEmpty<std::vector<InterfaceView>>(value), style));
     case Format::kActor: return Printable(ActorOf(OrEmpty<ActorView>(value)));
+    case Format::kPublished:
+      return Printable(Plain(PublishedText(OrEmpty<std::vector<PublishedPort>>(value))));
+    case Format::kReach:
+      if (!value.empty()) break;
+      return value.is_null() ? "all" : "none";
+    case Format::kPorts:
     case Format::kNodeState:
     case Format::kAdmitted:
     case Format::kOptional:
@@ -155,6 +178,12 @@ Cells CellsOf(const std::vector<Column>& columns, const json& object, Style styl
       cell.value = NodeState(OrEmpty<NodeView>(object));
     if (column.format == Format::kAdmitted && !cell.value.is_null())
       cell.value = AdmittedAt(OrEmpty<InterfaceView>(object));
+    if (column.format == Format::kPorts && object.contains("last_port"))
+      cell.value = ToString(OrEmpty<PublishedPort>(object).range());
+    if (column.format == Format::kReach && object.contains("provide_nat")) {
+      const auto network = OrEmpty<NetworkView>(object);
+      if (!network.provide_nat && !network.bridge) cell.value = json::array();
+    }
   }
   return cells;
 }
@@ -205,6 +234,10 @@ std::string RenderCells(const Cells& cells, Style style) {
 
 std::vector<Column> ColumnsFor(std::vector<Column> columns, const json& objects, Style style) {
   std::erase_if(columns, [&](const Column& column) {
+    if (column.format == Format::kPublished) {
+      const auto has_none = [&](const json& one) { return ValueAt(one, column.field).empty(); };
+      return style.columns == 0 || std::ranges::all_of(objects, has_none);
+    }
     const bool is_for_people = column.format == Format::kAdmitted;
     if (is_for_people && style == Style::kSimple) return true;
     const auto lacks_it = [&](const json& one) { return ValueAt(one, column.field).is_null(); };
@@ -273,12 +306,18 @@ std::string GrowingTable::Render(Style style, const json& objects) {
   return rows.empty() ? "" : RenderRows(rows, style);
 }
 
+std::string PortAsTyped(const PublishedPort& port) {
+  return fmt::format("{}{}{}", ToString(port.range()),
+                     port.to == port.port ? "" : fmt::format(":{}", port.to),
+                     SuffixOf(port.protocol));
+}
+
 std::string AdmittedAt(const InterfaceView& nic) {
-  const json& ports = nic.open_ports;
-  return fmt::format(
-      "{} from {}",
-      ports.empty() ? "all ports" : (ports.size() == 1 ? "port " : "ports ") + Plain(ports),
-      nic.from.is_all() ? "anybody" : Plain(nic.from.netblocks()));
+  if (nic.open_ports.empty()) return "all ports from " + SourcesText(nic.from);
+  const std::string ports = Plain(nic.open_ports);
+  return fmt::format("{} {} from {}",
+                     ports.find_first_of(",-") == std::string::npos ? "port" : "ports", ports,
+                     SourcesText(nic.from));
 }
 
 std::string BytesInWords(double bytes) {

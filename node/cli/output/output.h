@@ -17,8 +17,11 @@ namespace sf::cli {
 enum class Format {
   kPlain,         ///< text as it is, null as "-", lists joined by commas, objects as JSON
   kTime,          ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
-  kAddresses,     ///< of interfaces: "10.0.0.20 (192.168.20.3)"; on a terminal, with AdmittedAt()
+  kAddresses,     ///< of interfaces: "10.0.0.20 (192.168.20.3)"; on a terminal, with what is open
   kAdmitted,      ///< AdmittedAt(); left out with --simple, and if no interface floats
+  kPublished,     ///< published ports with their sources; only on a terminal, and if there are any
+  kPorts,         ///< the first port of a published entry; a range shows as "100-200"
+  kReach,         ///< a list of destinations; null shows as "all", and an empty one as "none"
   kNodeState,     ///< on a terminal: "up, network node, drained"
   kBytes,         ///< "1.1 GiB"; for scripts, the number
   kAge,           ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
@@ -125,6 +128,9 @@ class GrowingTable {
   std::vector<std::size_t> widths_;
   bool is_first_ = true;
 };
+
+/// Returns the word that publishes `port`: "443:8443/tcp" or "100-200".
+std::string PortAsTyped(const PublishedPort& port);
 
 /// Says what is open at the floating address of `nic`, and to whom: "ports 22,443 from anybody".
 std::string AdmittedAt(const InterfaceView& nic);

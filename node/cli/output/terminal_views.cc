@@ -11,14 +11,13 @@
 #include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/cli/output/boot_verdict.h"
+#include "node/cli/output/terminal.h"
 #include "node/cli/output/view_parts.h"
-#include "node/types/artifact.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
 #include "node/types/endpoints/networks.h"
-#include "node/types/endpoints/service.h"
+#include "node/types/endpoints/restore.h"
 #include "node/types/group.h"
-#include "node/types/lab_owner.h"
 #include "node/types/login.h"
 #include "node/types/network.h"
 
@@ -43,18 +42,25 @@ std::string ImageInWords(const DiskSpec& disk) {
   return base.empty() ? "blank" : WithoutQueries(base);
 }
 
-std::string DisksSection(const std::vector<DiskSpec>& disks, std::int64_t spare_gb, Style style) {
+/// `built` has the disks of an instance as its guest sees them. A group has only requests.
+std::string DisksSection(const std::vector<DiskSpec>& disks, const std::vector<DiskView>& built,
+                         std::int64_t spare_gb, Style style) {
   std::vector<Cells> rows;
   for (const DiskSpec& disk : disks) {
+    const DiskView* const actual = rows.size() < built.size() ? &built[rows.size()] : nullptr;
+    const std::string type = actual != nullptr ? actual->type : disk.type.value_or("");
+    const std::string bus = actual != nullptr ? actual->bus : disk.bus.value_or("");
     std::string size = "same as image";
-    if (rows.empty() && spare_gb > 0) size = fmt::format("image + {} GB", spare_gb);
+    if (rows.empty() && spare_gb > 0 && type != "cdrom")
+      size = fmt::format("image + {} GB", spare_gb);
     if (const std::int64_t own = disk.size_gb.value_or(0); own > 0)
       size = fmt::format("{} GB", own);
-    const std::string bus = disk.bus.value_or("");
-    rows.push_back({{"SIZE", size},
-                    {"BUS", bus.empty() ? "default" : bus},
-                    {"TYPE", disk.type},
-                    {"IMAGE", ImageInWords(disk)}});
+    Cells row = {{"SIZE", size},
+                 {"BUS", bus.empty() ? "default" : bus},
+                 {"TYPE", type},
+                 {"IMAGE", ImageInWords(disk)}};
+    if (actual != nullptr) row.emplace(row.begin(), "DEVICE", actual->device);
+    rows.push_back(std::move(row));
   }
   return Section("Disks", rows, style);
 }
@@ -80,14 +86,49 @@ std::string OnlyFrom(const Sources& sources) {
   return sources.is_all() ? "" : fmt::format(" (only from {})", SourcesInWords(sources));
 }
 
-Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePortView>& ports) {
+std::string Forwarding(const std::string& place, const PublishedPort& port) {
+  return fmt::format("{}{}{} to {}{}", place, ToString(port.range()), SuffixOf(port.protocol),
+                     ToString(port.target()), OnlyFrom(port.from));
+}
+
+/// Counts the ports of its group among those of `nic`, which belongs to `instance`.
+InterfaceView WithGroupPorts(InterfaceView nic, const InstanceView& instance) {
+  for (const InstancePortView& port : instance.group_ports) {
+    if (port.interface_uuid == nic.uuid) nic.published.push_back(port);
+  }
+  return nic;
+}
+
+std::vector<InterfaceView> InterfacesOf(const InstanceView& instance) {
+  std::vector<InterfaceView> all = instance.interfaces;
+  for (InterfaceView& nic : all) nic = WithGroupPorts(nic, instance);
+  return all;
+}
+
+std::string RestartInWords(const InstanceView& instance) {
+  if (!instance.restart) return "";
+  const RestartView& restart = *instance.restart;
+  std::string text(ToString(restart.state));
+  if (restart.state == RestartState::kCopying) {
+    text += fmt::format(" to {}, {} of {}", restart.node,
+                        BytesInWords(static_cast<double>(restart.copied_bytes)),
+                        BytesInWords(static_cast<double>(restart.total_bytes)));
+  }
+  return restart.error ? text + ": " + *restart.error : text;
+}
+
+Cells InstanceSummary(InstanceView instance, std::vector<InstancePortView> ports) {
+  ports.append_range(instance.group_ports);
   std::vector<std::string> published;
   published.reserve(ports.size());
   for (const InstancePortView& port : ports)
-    published.push_back(fmt::format("{}:{}{} to {}{}", port.address, port.port,
-                                    SuffixOf(port.protocol), port.to, OnlyFrom(port.from)));
+    published.push_back(Forwarding(port.address + ":", port));
+  if (!ports.empty()) {  // They have their own line.
+    for (InterfaceView& nic : instance.interfaces) nic.published.clear();
+  }
   return {{"Name", instance.name},
           {"State", StatusInWords(instance)},
+          {"Resize or move", RestartInWords(instance)},
           {"Error", instance.error_message},
           {"Addresses", instance.interfaces, Format::kAddresses},
           {"Published ports", WithCommas(published)},
@@ -118,6 +159,7 @@ Cells InstanceDetails(const InstanceView& instance) {
                  {"Created", instance.created_at, Format::kTime},
                  {"Created by", instance.created_by},
                  {"Node", instance.node},
+                 {"Pinned to", instance.requested_placement},
                  {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
                  {"TPM", instance.windows ? "2.0" : ""},
                  {"Boot", BootInWords(instance)},
@@ -142,6 +184,58 @@ bool SharesName(ApiClient& client, const InstanceView& instance) {
          });
 }
 
+/// Says what is open at the floating addresses of the members of a group, and to whom.
+std::string AdmittedAtMembers(const MemberCreate& member) {
+  std::vector<std::string> addresses;
+  for (const InterfaceCreate& wanted : member.interfaces) {
+    const auto ports = ParseOpenPorts(wanted.open_ports, "open_ports");
+    const auto from = ParseSources(wanted.from, "from");
+    if (!wanted.floating || !ports || !from) continue;
+    InterfaceView nic;
+    nic.open_ports = ShowOpenPorts(ports->value_or(AdmittedPorts()));
+    nic.from = from->value_or(Sources::All());
+    addresses.push_back(AdmittedAt(nic));
+  }
+  return fmt::to_string(fmt::join(addresses, "; "));
+}
+
+/// Returns a text such as "vda 12% of 8.0 GiB, vdc 97% of 100 GiB".
+std::string DiskFillsInWords(const std::vector<DiskUsageView>& disks) {
+  std::vector<std::string> words;
+  for (const DiskUsageView& disk : disks) {
+    const auto capacity = static_cast<double>(disk.capacity);
+    // A full file is larger than its disk, by its tables.
+    const double share = std::min(1.0, static_cast<double>(disk.allocated) / capacity);
+    words.push_back(
+        fmt::format("{} {:.0f}% of {}", disk.device, 100 * share, BytesInWords(capacity)));
+  }
+  return WithCommas(words);
+}
+
+/// Returns the time of the last restorable snapshot of `instances`, by UUID, with one request. The
+/// list of instances works without the database, so a failure is only a warning.
+std::map<std::string, double> LastSnapshotTimes(ApiClient& client,
+                                                const std::vector<InstanceView>& instances) {
+  std::map<std::string, double> times;
+  if (instances.empty()) return times;
+  NamedSnapshotQuery query;
+  const std::string& first = instances.front().name_space;
+  query.children = std::ranges::any_of(
+      instances, [&first](const InstanceView& one) { return one.name_space != first; });
+  if (!query.children) query.name_space = first;
+  const auto snapshots = client.Call(endpoints::kFindNamedSnapshots, {}, query);
+  if (!snapshots) {
+    Warn("the ages of snapshots are not shown: " + snapshots.error().message);
+    return times;
+  }
+  for (const NamedSnapshotView& one : *snapshots) {
+    if (!one.IsRestorable() || !one.current_instance_uuid) continue;
+    double& last = times[*one.current_instance_uuid];
+    last = std::max(last, one.created_at);
+  }
+  return times;
+}
+
 Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
   std::string ready = fmt::format("{} of {}", group.members_ready, group.keep);
   if (const std::int64_t outdated = group.members_serving - group.members_ready; outdated > 0)
@@ -155,14 +249,14 @@ Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
     const std::string place = port.is_public  ? "public port "
                               : group.address ? *group.address + ":"
                                               : "port ";
-    ports.push_back(fmt::format("{}{}{} to {}{}", place, port.port, SuffixOf(port.protocol),
-                                port.to, OnlyFrom(port.from)));
+    ports.push_back(Forwarding(place, port));
   }
   return {{"Name", group.name},
           {"Ready", ready},
           {"Problem", group.problem},
           {"Address", group.address},
           {"Published ports", WithCommas(ports)},
+          {"Floating addresses", AdmittedAtMembers(member)},
           {"A member is ready when", check},
           {"During updates", group.surge ? "an instance is added before one is replaced" : ""},
           {"CPUs", member.cpus},
@@ -188,31 +282,10 @@ std::string ServicesInWords(const NetworkView& network) {
   return services.empty() ? "none" : WithCommas(services);
 }
 
-std::string StatusInWords(const ArtifactView& artifact) {
-  switch (artifact.state) {
-    case ArtifactState::kCreated: return "Ready";
-    case ArtifactState::kInitial: return "Fetching";
-    case ArtifactState::kError: return "Failed";
-    case ArtifactState::kDeleted: break;
-  }
-  return "Deleted";
-}
-
 std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
   if (SharesName(client, instance)) return instance.uuid;
   if (client.settings().name_space == instance.name_space) return instance.name;
   return ReferenceTo(instance.name_space, instance.name);
-}
-
-/// The instance is also shown while the database is down.
-std::optional<double> LabDeadlineOf(ApiClient& client, const InstanceView& instance) {
-  const std::string file = TextAt(instance.metadata, kLabOwner);
-  if (file.empty()) return std::nullopt;
-  const auto all = client.Call(endpoints::kListLabDeadlines, {}, {instance.name_space});
-  for (const LabDeadlineView& one : all.value_or(std::vector<LabDeadlineView>())) {
-    if (one.name == file) return one.delete_at;
-  }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -220,38 +293,40 @@ std::optional<double> LabDeadlineOf(ApiClient& client, const InstanceView& insta
 Cells ScheduleCells(const InstanceView& instance) {
   if (!instance.snapshots) return {};
   const SnapshotScheduleView& schedule = *instance.snapshots;
-  return {{"Snapshots", fmt::format("{}, every {}, keeping {}", schedule.name,
-                                    DurationInWords(schedule.every_s), schedule.keep)},
+  return {{"Snapshots", fmt::format("{}, every {}{}, keeping {}", schedule.name,
+                                    DurationInWords(schedule.every_s),
+                                    schedule.at ? " at " + *schedule.at : "", schedule.keep)},
           {"Last snapshot", schedule.last_at, Format::kTime},
           {"Next snapshot", schedule.next_at, Format::kTime},
           {"Snapshot error", schedule.error}};
 }
 
-Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string& answer,
-                                        Style style) {
+Result<std::string> InstancesOnTerminal(ApiClient& client, const std::string& answer, Style style) {
   const auto instances = TRY(ParseAnswer<std::vector<InstanceView>>(answer));
-  const auto describe = [](const InstanceView& instance) -> Cells {
-    return {{"UUID", instance.uuid},
-            {"NAME", instance.name},
-            {"STATE", StatusInWords(instance)},
-            {"NAMESPACE", instance.name_space},
-            {"CPUS", instance.cpus},
-            {"MEMORY", MemoryInWords(instance.memory_mb)},
-            {"NODE", instance.node},
-            {"AGE", instance.created_at, Format::kAge},
-            {"STOPS IN", StopInWords(instance)},
-            {"TAGS", FirstTagsOf(instance)},
-            {"ADDRESSES", instance.interfaces, Format::kAddresses}};
+  const auto snapshot_times = LastSnapshotTimes(client, instances);
+  const auto describe = [&snapshot_times](const InstanceView& instance) -> Cells {
+    const auto last = snapshot_times.find(instance.uuid);
+    return {
+        {"UUID", instance.uuid},
+        {"NAME", instance.name},
+        {"STATE", StatusInWords(instance)},
+        {"NAMESPACE", instance.name_space},
+        {"CPUS", instance.cpus},
+        {"MEMORY", MemoryInWords(instance.memory_mb)},
+        {"NODE", instance.node},
+        {"AGE", instance.created_at, Format::kAge},
+        {"LAST SNAPSHOT", last == snapshot_times.end() ? "" : AgeInWords(last->second) + " ago"},
+        {"STOPS IN", StopInWords(instance)},
+        {"TAGS", FirstTagsOf(instance)},
+        {"ADDRESSES", InterfacesOf(instance), Format::kAddresses}};
   };
-  return TableOf(instances, style, describe, {"STOPS IN", "TAGS"});
+  return TableOf(instances, style, describe, {"LAST SNAPSHOT", "STOPS IN", "TAGS"});
 }
 
 Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& answer, Style style) {
   const auto instance = TRY(ParseAnswer<InstanceView>(answer));
   const auto ports = client.Call(endpoints::kListInstancePorts, {instance.uuid});
   Cells cells = InstanceSummary(instance, ports.value_or(std::vector<InstancePortView>()));
-  const Cell deadline{"Deleted with its lab file", LabDeadlineOf(client, instance), Format::kTime};
-  cells.push_back(deadline);
   std::ranges::move(ScheduleCells(instance), std::back_inserter(cells));
   std::ranges::move(InstanceDetails(instance), std::back_inserter(cells));
   std::vector<Cells> interfaces;
@@ -264,7 +339,7 @@ Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& ans
                           {"UUID", nic.uuid}});
   }
   return RenderFilled(cells, style) +
-         DisksSection(instance.disk_spec, instance.spare_disk_gb, style) +
+         DisksSection(instance.disk_spec, instance.disks, instance.spare_disk_gb, style) +
          Section("Interfaces", interfaces, style);
 }
 
@@ -286,6 +361,8 @@ Result<std::string> UsageOnTerminal(ApiClient& /*client*/, const std::string& an
   return TableOf(all, style, [](const PresentUsageView& usage) -> Cells {
     std::string cpus;
     std::string memory;
+    std::string disk;
+    if (usage.disk_rate) disk = BytesInWords(static_cast<double>(*usage.disk_rate)) + "/s";
     if (usage.busy_cpus) cpus = fmt::format("{:.2f} of {}", *usage.busy_cpus, usage.cpus);
     if (usage.guest_memory)
       memory = fmt::format("{} of {}", BytesInWords(static_cast<double>(*usage.guest_memory)),
@@ -293,8 +370,11 @@ Result<std::string> UsageOnTerminal(ApiClient& /*client*/, const std::string& an
     return {{"UUID", usage.uuid},
             {"NAME", usage.name},
             {"NAMESPACE", usage.name_space},
+            {"NODE", usage.node},
             {"BUSY CPUS", cpus},
-            {"USED MEMORY", memory}};
+            {"USED MEMORY", memory},
+            {"DISK I/O", disk},
+            {"DISK FILES", DiskFillsInWords(usage.disks)}};
   });
 }
 
@@ -317,7 +397,7 @@ Result<std::string> GroupOnTerminal(ApiClient& /*client*/, const std::string& an
   }
   return RenderFilled(GroupSummary(group, wanted), style) + Section("Public at", addresses, style) +
          Section("Members", members, style) +
-         DisksSection(wanted.disks, wanted.spare_disk_gb, style);
+         DisksSection(wanted.disks, {}, wanted.spare_disk_gb, style);
 }
 
 Result<std::string> NetworksOnTerminal(ApiClient& /*client*/, const std::string& answer,
@@ -348,12 +428,43 @@ std::string ReachLimitsInWords(const NetworkView& network) {
   return WithCommas(limits);
 }
 
+/// Returns a row for each of the `interfaces` of a network, or only for those with open ports.
+std::vector<Cells> GuestRows(ApiClient& client, const std::vector<InterfaceView>& interfaces,
+                             bool only_open) {
+  std::vector<Cells> rows;
+  if (interfaces.empty()) return rows;
+  const auto instances =
+      client.Call(endpoints::kListInstances).value_or(std::vector<InstanceView>());
+  for (InterfaceView nic : interfaces) {
+    // For a terminal, `instance_uuid` may have been replaced by a name.
+    const auto instance = std::ranges::find_if(instances, [&nic](const InstanceView& one) {
+      return std::ranges::contains(one.interfaces, nic.uuid, &InterfaceView::uuid);
+    });
+    const bool is_listed = instance != instances.end();
+    if (is_listed) nic = WithGroupPorts(nic, *instance);
+    if (only_open && !nic.floating && nic.published.empty()) continue;
+    rows.push_back({{"UUID", nic.instance_uuid},
+                    {"NAME", is_listed ? instance->name : nic.instance_uuid},
+                    {"MAC", nic.mac},
+                    {"ADDRESSES", std::vector{nic}, Format::kAddresses}});
+  }
+  return rows;
+}
+
 }  // namespace
 
-Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& answer,
-                                      Style style) {
+Result<std::string> NetworkInstancesOnTerminal(ApiClient& client, const std::string& answer,
+                                               Style style) {
+  const auto interfaces = TRY(ParseAnswer<std::vector<InterfaceView>>(answer));
+  return RenderTable({{"UUID", ""}, {"NAME", ""}, {"MAC", ""}, {"ADDRESSES", ""}},
+                     GuestRows(client, interfaces, /*only_open=*/false), style);
+}
+
+Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answer, Style style) {
   const auto network = TRY(ParseAnswer<NetworkView>(answer));
-  return RenderFilled(
+  const auto interfaces = client.Call(endpoints::kListNetworkInterfaces, {network.uuid})
+                              .value_or(std::vector<InterfaceView>());
+  const std::string summary = RenderFilled(
       {{"Name", network.name},
        {"State", StatusInWords(network)},
        {"Netblock", network.netblock},
@@ -373,6 +484,8 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
        {"UUID", network.uuid},
        {"Metadata", network.metadata}},
       style);
+  return summary +
+         Section("Open to the outside", GuestRows(client, interfaces, /*only_open=*/true), style);
 }
 
 Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& answer, Style style) {
@@ -394,30 +507,6 @@ Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& an
             {"USER", fmt::to_string(fmt::join(user, " "))},
             {"COMMENT", is_only_uuid ? "" : address.comment}};
   });
-}
-
-Result<std::string> ArtifactOnTerminal(ApiClient& /*client*/, const std::string& answer,
-                                       Style style) {
-  const auto artifact = TRY(ParseAnswer<ArtifactView>(answer));
-  std::optional<std::int64_t> size;
-  std::optional<std::int64_t> fetched;
-  if (artifact.blob_uuid) size = NewestVersionOf(artifact).size;
-  if (artifact.state == ArtifactState::kInitial) fetched = artifact.progress.bytes;
-  return RenderFilled({{"Source", artifact.source_url},
-                       {"State", StatusInWords(artifact)},
-                       {"Error", artifact.error_message},
-                       {"Size", size, Format::kBytes},
-                       {"Fetched so far", fetched, Format::kBytes},
-                       {"Type", artifact.artifact_type},
-                       {"Version", artifact.index},
-                       {"Shared", artifact.shared                 ? "with all namespaces"
-                                  : artifact.shared_with_children ? "with its children"
-                                                                  : ""},
-                       {"Namespace", artifact.name_space},
-                       {"UUID", artifact.uuid},
-                       {"Blob", artifact.blob_uuid},
-                       {"Metadata", artifact.metadata}},
-                      style);
 }
 
 }  // namespace sf::cli

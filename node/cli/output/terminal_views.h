@@ -26,14 +26,14 @@ Result<std::string> NetworksOnTerminal(ApiClient& client, const std::string& ans
 
 Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
+Result<std::string> NetworkInstancesOnTerminal(ApiClient& client, const std::string& answer,
+                                               Style style);
 Result<std::string> AddressesOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 Result<std::string> NamespacesOnTerminal(ApiClient& client, const std::string& answer, Style style);
 Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 Result<std::string> KeysOnTerminal(ApiClient& client, const std::string& answer, Style style);
-
-Result<std::string> ArtifactOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 /// Describes the schedule of an instance's snapshots, if it has one.
 Cells ScheduleCells(const InstanceView& instance);

@@ -7,9 +7,9 @@
 #include <thread>
 
 #include "node/base/number.h"
-#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/run/outage.h"
+#include "node/cli/run/spare_session.h"
 #include "node/cli/scripts/scripts.h"
 
 namespace sf::cli {
@@ -44,10 +44,7 @@ Result<std::unique_ptr<GuestSpool>> GuestSpool::Open(SshSession& ssh, Options op
 }
 
 Result<void> GuestSpool::Start(std::string_view script) {
-  std::string line;
-  for (const char c : ShellQuoted(script))
-    line += c == '\n' ? R"('"$sf_newline"')" : std::string(1, c);
-  TRY(Ask("start_command", line + "\n"));
+  TRY(Ask("start_command", ScriptAsLine(script)));
   return {};
 }
 
@@ -110,20 +107,13 @@ Result<void> GuestSpool::Signal(int signal) {
   return {};
 }
 
-void GuestSpool::Close() {
+std::unique_ptr<Dialogue> GuestSpool::Close() {
   if (dialogue_) (void)AskOnce("close_spool");
+  return std::move(dialogue_);
 }
 
-void GuestSpool::AwaitEnd() {
-  constexpr std::chrono::seconds kLongest{2};
-  if (dialogue_) dialogue_->Finish(kLongest);
-}
-
-// The mark is new each time, so no output can contain it.
 Result<bool> GuestSpool::AskOnce(const std::string& request, std::string_view bytes) {
-  const std::string mark = RandomHex(8);
-  auto answered = dialogue_->Exchange(fmt::format("{} {}\n", mark, request).append(bytes), mark,
-                                      options_.check);
+  auto answered = dialogue_->Ask(request, bytes, options_.check);
   if (!answered.value_or(false)) dialogue_.reset();
   return answered;
 }

@@ -70,11 +70,8 @@ class GuestSpool {
 
   /// Only the first signal reaches the command.
   Result<void> Signal(int signal);
-  /// Removes the spool, if the connection is still there.
-  void Close();
-  /// After Close(), waits briefly for the end of the session. Dropbear may lose the exit status of
-  /// a session that begins while another one on its connection ends.
-  void AwaitEnd();
+  /// Removes the spool and returns its session, if the connection is still there.
+  std::unique_ptr<Dialogue> Close();
 
  private:
   Result<std::string_view> Ask(const std::string& request, std::string_view bytes = {});

@@ -115,12 +115,12 @@ bool UsesTerminal(int input) {
          !IsInBackgroundOf(input);
 }
 
-Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
+Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input, SpareSession& spare) {
   const SshSession::Streams streams{
       .input = input, .terminal = UsesTerminal(input), .gets_signals = Has(job.given, "command")};
   if (!streams.terminal) {
     const std::string script = Script("job.sh", JobArguments(job, ExportScript(job.variables)));
-    const std::optional<int> status = TRY(RunSpooled(ssh, script, streams));
+    const std::optional<int> status = TRY(RunSpooled(ssh, script, streams, &spare));
     if (status) return *status;
     ssh.ShareConnection(/*is_resumable=*/false);
   }
@@ -152,9 +152,10 @@ Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
   return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
 }
 
-Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent) {
+Result<void> CopyOut(SshSession& ssh, SpareSession& spare, const fs::path& path,
+                     const FileTree* sent) {
   return Receive(ssh, Script("job_copy_out.sh", {"./" + path.string()}),
-                 {path, path, {.sent = sent}});
+                 {path, path, {.sent = sent}}, &spare);
 }
 
 }  // namespace
@@ -219,7 +220,8 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
 Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
   ssh.ShareConnection(/*is_resumable=*/!UsesTerminal(input));
   FileTree sent = TRY(CopyIn(ssh, job));
-  Result<int> status = RunCommandOf(ssh, job, input);
+  SpareSession spare;
+  Result<int> status = RunCommandOf(ssh, job, input, spare);
   const int signal = HeldInterruption::Signal();
   const Code failure = status ? Code::kUnavailable : status.error().code;
   const bool has_begun =
@@ -229,8 +231,8 @@ Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
   const HeldInterruption::Grace grace;
   ssh.SetPatience(status && signal == 0 ? kLongestOutage : kCopyOutPatience);
   for (const fs::path& path : job.out) {
-    const auto copied =
-        RepeatBrokenCopy([&] { return CopyOut(ssh, path, IsRoundTrip(job) ? &sent : nullptr); });
+    const auto copied = RepeatBrokenCopy(
+        [&] { return CopyOut(ssh, spare, path, IsRoundTrip(job) ? &sent : nullptr); });
     if (copied) continue;
     const std::string why = fmt::format("--out {}: {}", path.string(), copied.error().message);
     if (status == 0 && signal == 0) {

@@ -56,7 +56,7 @@ class SpooledRun {
  public:
   SpooledRun(SshSession& ssh, const SshSession::Streams& streams) : ssh_(ssh), streams_(streams) {}
 
-  Result<std::optional<int>> Run(std::string_view script) {
+  Result<std::optional<int>> Run(std::string_view script, SpareSession& spare) {
     // Two outputs keep their order among each other only if they are one pipe in the guest.
     const bool joins = AreOneFile(streams_.output, STDERR_FILENO);
     errors_.has_ended = joins;
@@ -66,9 +66,10 @@ class SpooledRun {
     if (!spool_) return std::nullopt;
     TRY(spool_->Start(script));
     const Result<int> status = Follow();
-    spool_->Close();
+    std::unique_ptr<Dialogue> session = spool_->Close();
     // A process that still holds an output would keep the session open.
-    if (output_.has_ended && errors_.has_ended && end_mark_.empty()) spool_->AwaitEnd();
+    if (output_.has_ended && errors_.has_ended && end_mark_.empty())
+      spare.Adopt(std::move(session));
     if (!status) return std::unexpected(status.error());
     return *status;
   }
@@ -215,8 +216,9 @@ class SpooledRun {
 }  // namespace
 
 Result<std::optional<int>> RunSpooled(SshSession& ssh, std::string_view script,
-                                      const SshSession::Streams& streams) {
-  return SpooledRun(ssh, streams).Run(script);
+                                      const SshSession::Streams& streams, SpareSession* spare) {
+  SpareSession unused;
+  return SpooledRun(ssh, streams).Run(script, spare == nullptr ? unused : *spare);
 }
 
 }  // namespace sf::cli

@@ -31,7 +31,9 @@ cut -d: -f6 /etc/passwd | sort -u | while read -r home; do
   done
 done
 
-rm -f /var/lib/systemd/random-seed /var/lib/systemd/credential.secret /var/lib/dhcp/*.leases \
+# cloud-init has only locked the password of the image's source, so its hash would be shared with the image.
+test ! -f /etc/shadow || sed -i 's/^\([^:]*\):!\$[^:]*:/\1:!:/' /etc/shadow
+rm -f /etc/shadow- /var/lib/systemd/random-seed /var/lib/systemd/credential.secret /var/lib/dhcp/*.leases \
   /var/lib/dhcpcd/*.lease /var/lib/dhcpcd/duid /var/lib/dhcpcd/secret /etc/dropbear/*_host_key
 # With these, systemd would catch up on daily jobs such as upgrades soon after each boot of an old image.
 rm -f /var/lib/systemd/timers/stamp-*

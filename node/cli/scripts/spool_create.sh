@@ -11,9 +11,13 @@
 # Each attempt has its own directory. No command runs in one whose greeting was lost.
 sf_outputs=$2 sf_name=$3-$$
 
+# zeros BLOCKS: prints blocks of 64 KiB.
+zeros() { dd $sf_notrunc if=/dev/zero bs=64k count=$1; }
+
+# Only a dd that truncates its standard output gets the operand against that: see reserve_input.
 make_files() {
   echo >taken && dd if=/dev/null 1<>taken
-  if test -s taken; then sf_dd_truncates=; else sf_dd_truncates=yes; fi
+  if test -s taken; then sf_notrunc=; else sf_notrunc=conv=notrunc; fi
   for sf_output in $sf_outputs; do zeros 4 >$sf_output.piece && echo >$sf_output.step || return; done
   echo >taken && echo >status && echo >signalled && printf %65536s . >input &&
     printf '%-10s %s\n' $$ "$PWD" >login && mkfifo 1 2 0.orders 1.orders 2.orders
@@ -45,7 +49,7 @@ enlarge_piece() {
 
 # copy_reads COUNT: with conv=notrunc, the dd of uutils would hold bytes back. So a pipe keeps it away from the file.
 copy_reads() {
-  if test -z "$sf_dd_truncates"; then dd bs=16k count=$1; else dd bs=16k count=$1 | cat; fi
+  if test -z "$sf_notrunc"; then dd bs=16k count=$1; else dd bs=16k count=$1 | cat; fi
 }
 
 # spool N: fills one piece of an output, and begins the next when sf has read it. An empty piece is the end.
@@ -78,10 +82,6 @@ feed() {
   done
 }
 
-sf_home=$PWD
-# shellcheck disable=SC2034  # the command's script arrives in one line, with this variable for each newline
-sf_newline='
-'
 prepare || { greet; exit; }
 trap '' HUP INT QUIT TERM
 exec 5<taken

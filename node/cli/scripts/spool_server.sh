@@ -4,7 +4,7 @@
 #
 # Each login runs `serve`. It greets with a newline, the spool's address and BEGUN. A greeting without an address means
 # that there is no spool. Then sf sends lines "MARK REQUEST", where REQUEST calls one of the functions below. The
-# response is the function's output, $answer and MARK. Every request is safe to repeat.
+# response is the function's output, $answer and MARK. Every request about the spool is safe to repeat.
 #
 # The command may fill the spool's file system, so each file gets its space in advance, and is overwritten in place.
 # It may also delete the files, so they are opened through /proc, as descriptors of the spool's processes.
@@ -23,17 +23,13 @@
 #   7  N           the FIFO that the command writes to
 #   8  N.step      twice the piece's number, plus one if it is whole; a torn read never looks like the next step
 # shellcheck disable=SC2086,SC3013  # most variables hold numbers; dash, bash and BusyBox all have -ef
-sf_begun=$1
+sf_begun=$1 sf_home=$PWD
+# shellcheck disable=SC2034  # a script arrives in one line, with this variable for each newline
+sf_newline='
+'
 exec 2>/dev/null
 
 greet() { printf '\n%s%s' "$*" "$sf_begun"; }
-
-# The dd of uutils truncates a file that is its standard output. Small BusyBoxes do not know this operand.
-sf_notrunc=conv=notrunc
-dd if=/dev/null $sf_notrunc >/dev/null || sf_notrunc=
-
-# zeros BLOCKS: prints blocks of 64 KiB.
-zeros() { dd $sf_notrunc if=/dev/zero bs=64k count=$1; }
 
 # serve LEADER PROCESS_1 PROCESS_2 DIRECTORY: these arguments are the address. PROCESS_2 is a dash if standard error is
 # a part of standard output.
@@ -95,8 +91,11 @@ write_input() {
 
 # reserve_input BLOCKS: responds with "yes" if a piece may now have so many blocks of 64 KiB. Otherwise it truncates
 # the file again, so that the file system does not stay full.
+# The dd of uutils truncates a file that is its standard output. Small BusyBoxes do not know the operand against that.
 reserve_input() {
-  write_input dd $sf_notrunc if=/dev/zero bs=64k count=$1 && answer=yes
+  notrunc=conv=notrunc
+  dd if=/dev/null $notrunc || notrunc=
+  write_input dd $notrunc if=/dev/zero bs=64k count=$1 && answer=yes
   test -n "$answer" || write_input dd if=/dev/null of=$files/7 bs=64k seek=1
   dd if=/dev/null iflag=fullblock,count_bytes && has_fullblock=yes
 }
@@ -105,7 +104,7 @@ reserve_input() {
 # After a failure the server ends, because it must not take the remaining bytes for requests.
 store_input() {
   case $has_fullblock in
-    yes) write_input dd $sf_notrunc bs=64k count=$1 iflag=fullblock,count_bytes ;;
+    yes) write_input dd $notrunc bs=64k count=$1 iflag=fullblock,count_bytes ;;
     *) write_input head -c $1 ;;
   esac || { test $? != 1 || echo failed 1<>$files/5; exit; }
 }
@@ -133,3 +132,13 @@ close_spool() {
     rm -rf "$spool"
   done
 }
+
+# The next line is a script, as for start_command. Responds with its output. sf never repeats this request.
+run_script() {
+  read -r line || exit
+  { errors=$(exec 2>&1 >&3 3>&- </dev/null; cd "$sf_home" && eval "eval $line"); } 3>&1
+  report="$? ${errors:+$errors$sf_newline}"
+}
+
+# Responds with the exit status of that script, a space, and its errors.
+report_script() { answer=$report; }

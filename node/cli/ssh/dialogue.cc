@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "node/base/descriptor_flags.h"
+#include "node/base/uuid.h"
 
 namespace sf::cli {
 
@@ -36,8 +37,8 @@ void Dialogue::ReadErrors() {
   }
 }
 
-Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
-                                const Check& check) {
+Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark, const Check& check,
+                                const Sink& sink) {
   constexpr std::size_t kLongestAnswer = 8 << 20;
   constexpr int kCheckMs = 100;
   std::array<char, 64 << 10> bytes;
@@ -57,6 +58,10 @@ Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
       const ssize_t count = ::read(from_.get(), bytes.data(), bytes.size());
       if (count <= 0) return false;
       answer_.append(bytes.data(), static_cast<std::size_t>(count));
+      if (!sink || answer_.size() <= mark.size()) continue;
+      const std::size_t ready = answer_.size() - mark.size();
+      if (!sink(std::string_view(answer_).substr(0, ready))) return false;
+      answer_.erase(0, ready);
     } else {
       const ssize_t count = ::write(to_.get(), request.data(), request.size());
       if (count < 0 && errno != EAGAIN) return false;
@@ -65,6 +70,12 @@ Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
   }
   answer_.resize(answer_.size() - mark.size());
   return true;
+}
+
+Result<bool> Dialogue::Ask(std::string_view request, std::string_view bytes, const Check& check,
+                           const Sink& sink) {
+  const std::string mark = RandomHex(8);
+  return Exchange(fmt::format("{} {}\n", mark, request).append(bytes), mark, check, sink);
 }
 
 void Dialogue::Finish(std::chrono::seconds longest) {

@@ -17,12 +17,20 @@ namespace sf::cli {
 class Dialogue {
  public:
   using Check = std::function<Result<void>()>;
+  /// Takes a part of an answer, and returns whether it wants more.
+  using Sink = std::function<bool(std::string_view)>;
 
   static Result<std::unique_ptr<Dialogue>> Start(const std::vector<std::string>& ssh_words);
 
   /// Sends `request`, and reads until the answer ends with `mark`. Returns false if ssh has ended
-  /// before that. An error of `check` ends the wait.
-  Result<bool> Exchange(std::string_view request, std::string_view mark, const Check& check);
+  /// before that, or if `sink` refuses. A sink gets the answer as it arrives, so that may have any
+  /// size. An error of `check` ends the wait.
+  Result<bool> Exchange(std::string_view request, std::string_view mark, const Check& check,
+                        const Sink& sink = {});
+  /// Exchanges the line "MARK REQUEST", which `bytes` follow. The mark is new each time, so no
+  /// output can contain it.
+  Result<bool> Ask(std::string_view request, std::string_view bytes, const Check& check,
+                   const Sink& sink = {});
   /// Ends the script's input, and waits at most `longest` for ssh to end.
   void Finish(std::chrono::seconds longest);
 

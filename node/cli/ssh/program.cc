@@ -16,15 +16,12 @@
 #include "node/base/descriptor_flags.h"
 #include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/cli/args/secret_file.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
 namespace sf::cli {
 
 namespace {
-
-constexpr char kViewer[] = "remote-viewer";
 
 const char* own_name = "sf";
 
@@ -169,21 +166,6 @@ std::string OwnPath() {
   std::error_code error;
   const auto path = std::filesystem::canonical(FindProgram(own_name), error);
   return error ? "sf" : path.string();
-}
-
-Result<void> FindViewer(ApiClient& /*client*/, const Arguments& given, nlohmann::json& /*body*/) {
-  if (!FindProgram(kViewer).empty()) return {};
-  return Fail(Code::kInternal,
-              "{} is not installed (Debian package: virt-viewer); to use a viewer on another "
-              "machine, get its connection file with `sf instance vdiconsolefile {}`",
-              kViewer, Text(given, "instance"));
-}
-
-Result<void> OpenViewer(ApiClient& /*client*/, const Arguments& /*given*/,
-                        const std::string& answer) {
-  const SecretFile file = TRY(SecretFile::Make(answer, ".vv"));
-  if (TRY(RunProgram({kViewer, file.path()})) == 0) return {};
-  return Fail(Code::kInternal, "{} exited with an error", kViewer);
 }
 
 }  // namespace sf::cli

@@ -79,11 +79,4 @@ void SetOwnName(const char* name);
 /// Returns the absolute path of this program, or "sf" if it cannot be found.
 std::string OwnPath();
 
-/// Fails unless remote-viewer is on the PATH. Call it first, because each console file from the
-/// server has a new password and invalidates the previous one.
-Result<void> FindViewer(ApiClient& client, const Arguments& given, nlohmann::json& body);
-
-/// Opens the viewer with `answer`, a console file, and waits until it is closed.
-Result<void> OpenViewer(ApiClient& client, const Arguments& given, const std::string& answer);
-
 }  // namespace sf::cli

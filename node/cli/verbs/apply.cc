@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // sf apply makes a namespace match a file.
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -54,7 +55,8 @@ struct Prepared {
   std::vector<PlanEntry> entries = {};
   std::vector<std::string> warnings = {};
   LifetimeChange lifetime = {};
-  std::string risks = {};  ///< Besides the loss of disks, these need a confirmation.
+  std::vector<std::string> foreign = {};  ///< The file lists these objects, but does not own them.
+  std::string risks = {};                 ///< Besides the loss of disks, these need a confirmation.
 };
 
 Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWish& wish,
@@ -74,6 +76,7 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   prepared.warnings = steps.warnings;
   // The warning of a real call would come too late, or never.
   for (const LabStep& step : trial.steps) {
+    if (step.is_foreign) prepared.foreign.push_back(step.object());
     if (step.change.verdict != ChangeVerdict::kCreate)
       std::ranges::copy(step.change.warnings, std::back_inserter(prepared.warnings));
   }
@@ -152,7 +155,8 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
       TRY(Has(given, "delete") ? ReadLabToDelete(client, path) : ReadLab(client, path));
   const LabWish wish{.name_space = client.name_space(),
                      .adopts = Has(given, "adopt"),
-                     .deletes_all = Has(given, "delete")};
+                     .deletes_all = Has(given, "delete"),
+                     .purges = Has(given, "purge")};
   if (Has(given, "dry-run")) {
     const Prepared prepared = TRY(Prepare(client, file, wish));
     PrintPlan(client, prepared, style);
@@ -163,17 +167,18 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   Prepared prepared = TRY(PrepareInTurn(client, file, wish, lock));
   PrintPlan(client, prepared, style);
   const bool deletes_disks = prepared.plan.needs_confirmation;
-  if ((deletes_disks || !prepared.risks.empty()) && !Has(given, "yes")) {
+  const std::string risks(Trimmed(DescribeRestarts(prepared.plan) + " " + prepared.risks));
+  if ((deletes_disks || !risks.empty()) && !Has(given, "yes")) {
     if (::isatty(STDIN_FILENO) != 1) {
       return Fail(Code::kConflict, "{}; pass --yes to confirm{}{}",
                   deletes_disks ? "this would delete disks" : "nothing was changed",
-                  prepared.risks.empty() ? "" : ": ", prepared.risks);
+                  risks.empty() ? "" : ": ", risks);
     }
     // The answer may take hours, or never come. So the run releases the lock, and plans again
     // afterwards.
     lock.Release();
     const std::string loss = deletes_disks ? DescribeLoss(prepared.entries, prepared.present) : "";
-    TRY(Confirm(std::string(Trimmed(loss + " " + prepared.risks))));
+    TRY(Confirm(std::string(Trimmed(loss + " " + risks))));
     const auto confirmed = std::move(prepared.entries);
     prepared = TRY(PrepareInTurn(client, file, wish, lock));
     if (prepared.entries != confirmed)
@@ -184,12 +189,18 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   if (!wish.deletes_all) TRY(prepared.lifetime.Begin(client));
   const LabObjects present =
       TRY(RunPlan(client, file, prepared.plan, std::move(prepared.present), lock));
-  if (wish.deletes_all) TRY(prepared.lifetime.Begin(client));
+  if (wish.deletes_all) {
+    TRY(prepared.lifetime.Begin(client));
+    TRY(RecordLabDeletion(client, prepared.lifetime.file));
+  }
   if (style != Style::kPretty) return Outcome{};
   std::string text = OutcomeOf(client, prepared.plan, present);
-  if (prepared.lifetime.to > 0)
-    text += fmt::format("  all of this is deleted {} after the last sf apply\n",
-                        ShortTime(prepared.lifetime.to));
+  if (prepared.lifetime.to > 0) {
+    text +=
+        fmt::format("  all of this is deleted {} after the last sf apply{}{}\n",
+                    ShortTime(prepared.lifetime.to), prepared.foreign.empty() ? "" : ", except ",
+                    Printable(fmt::to_string(fmt::join(prepared.foreign, ", "))));
+  }
   return Outcome{text};
 }
 
@@ -197,7 +208,7 @@ Result<void> CheckFileOrList(Verb& /*verb*/, const Arguments& given) {
   if (Has(given, "list") == Has(given, "file"))
     return Fail(Code::kInvalid, "specify either a file or --list");
   if (!Has(given, "list")) return {};
-  return CheckLacks(given, {"dry-run", "delete", "adopt"}, "cannot be used with --list");
+  return CheckLacks(given, {"dry-run", "delete", "adopt", "purge"}, "cannot be used with --list");
 }
 
 }  // namespace
@@ -210,15 +221,17 @@ Verb ApplyCommand() {
       "apply lab.yaml", Nothing(),
       {{"[file]", "YAML or JSON, as printed by sf export; - for standard input"},
        {"--dry-run", "only check the file and print the plan", {}, Type::kSwitch},
-       {"--delete",
-        "delete the file's objects, with their disks; FILE may be only its name",
-        {},
-        Type::kSwitch},
+       {"--delete", "delete the file's objects; FILE may be only its name", {}, Type::kSwitch},
        {"--list", "list the files that own objects, with their deadlines", {}, Type::kSwitch},
        {"--adopt", "take over existing objects that the file lists", {}, Type::kSwitch},
+       {"--purge",
+        "erase the disks of the instances that are replaced or deleted, instead of keeping them "
+        "for an undo",
+        {},
+        Type::kSwitch},
        {"-y,--yes",
-        "do not ask before disks are deleted, now or at a deadline, or a restorable instance is "
-        "created empty",
+        "do not ask before instances restart or lose their disks, now or at a deadline, or a "
+        "restorable instance is created empty",
         {},
         Type::kSwitch}});
   verb.adapt = &CheckFileOrList;

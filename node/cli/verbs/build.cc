@@ -23,6 +23,7 @@
 #include "node/cli/scripts/scripts.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
+#include "node/types/image.h"
 #include "node/types/instance.h"
 
 namespace sf::cli {
@@ -30,8 +31,6 @@ namespace {
 
 using nlohmann::json;
 
-/// This key of a blob's metadata holds the digest of the build that made the blob.
-constexpr const char* kRecipeKey = "build";
 constexpr std::chrono::minutes kShutdownPatience{5};
 
 /// sf cannot connect again after the script, so it also looks for its report on the console.
@@ -151,7 +150,7 @@ std::string OriginOf(const Job& job, const InstanceView& instance) {
   std::string base = Text(job.given, "image");
   if (base.empty() && !instance.disk_spec.empty())
     base = instance.disk_spec.front().base.value_or("");
-  return "built from " + WithoutQueries(base);
+  return kBuiltFrom + WithoutQueries(base);
 }
 
 Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {

@@ -59,7 +59,7 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
   const LabDeadlines deadlines = DeadlinesIfKnown(client);
   if (const auto own = deadlines.find(exported.lab["name"].get<std::string>());
       own != deadlines.end())
-    exported.lab["delete_after"] = own->second.delete_after_s;
+    exported.lab["delete_after"] = ShortTime(own->second.delete_after_s);
   int status = 0;
   for (const std::string& omission : exported.omissions)
     status = ReportError({Code::kConflict, omission});

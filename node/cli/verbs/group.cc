@@ -74,7 +74,24 @@ std::vector<Parameter> MemberParameters() {
   std::vector<Parameter> parameters = InstanceParameters();
   std::erase_if(parameters,
                 [](const Parameter& one) { return one.field == &InstanceCreate::placed_on; });
+  parameters.push_back(SourcesFlag());
   return parameters;
+}
+
+/// Gives the sources of --from to the floating addresses of the members.
+Result<void> PlaceSources(json& body) {
+  if (!body.contains("from")) return {};
+  const json from = body["from"];
+  TRY(ParseSources(from, "--from"));
+  body.erase("from");
+  bool floats = false;
+  for (json& nic : body["network"]) {
+    if (!nic.value("float", false)) continue;
+    nic["from"] = from;
+    floats = true;
+  }
+  if (floats) return {};
+  return Fail(Code::kInvalid, "--from requires a floating address; add -f NETWORK --ports PORTS");
 }
 
 /// Moves what describes the members of a group to where the API expects it.
@@ -105,6 +122,7 @@ std::string InWords(const json& value) {
 
 /// On a terminal, also prints the fields that change.
 Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) {
+  TRY(PlaceSources(body));
   TRY(UploadLocalImages(client, body));
   Nest(body);
   if (::isatty(STDERR_FILENO) == 0 || !body.contains("instance")) return {};
@@ -161,6 +179,7 @@ Verb CreateGroupVerb() {
       "Create a group of identical instances. Missing members are replaced, with fresh disks.",
       "create web debian:13 --keep 3", GroupRecord(), std::move(parameters), &InstanceRequest);
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
+    TRY(PlaceSources(body));
     TRY(AddDefaults(client, given, body));
     Nest(body);
     return {};
@@ -181,7 +200,7 @@ Verb SetGroupVerb() {
     constexpr std::string_view kRead[] = {
         "disk",       "diskspec", "floated",         "network",  "networkspec",  "sshkey",
         "sshkeydata", "userdata", "encodeduserdata", "metadata", "side-channel", "delete-after",
-        "agent",      "no-agent", "hyperv",          "device",   "ports"};
+        "agent",      "no-agent", "hyperv",          "device",   "ports",        "from"};
     if (std::ranges::find(kRead, parameter.Key()) != std::end(kRead)) {
       parameters.push_back(parameter);
     }
@@ -264,12 +283,15 @@ Noun GroupNoun() {
                    "publish web 80",
                    {kGroup,
                     {"port",
-                     "external port; 443:8443 if the instances use another one; add /tcp or /udp "
+                     "external port, or a range like 60000-61000; 443:8443 if the instances use "
+                     "another port; add /tcp or /udp "
                      "to open only that protocol"}}),
-       MakeVerb("unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
-                "unpublish web 80", Nothing(),
-                {kGroup, {"port", "external port; add /tcp or /udp to close only that protocol"}},
-                &UnpublishRequestOf),
+       MakeVerb(
+           "unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
+           "unpublish web 80", Nothing(),
+           {kGroup,
+            {"port", "external port or whole range; add /tcp or /udp to close only that protocol"}},
+           &UnpublishRequestOf),
        DeleteGroupVerb(), EventsVerb("group", endpoints::kListGroupEvents, "events web"),
        SetMetadataVerb("group", endpoints::kGroupMetadata, "set-metadata web owner ops"),
        DeleteMetadataVerb("group", endpoints::kGroupMetadata, "delete-metadata web owner")}};

@@ -1,31 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf image manages by name what disks are made from.
+#include "node/cli/verbs/image.h"
+
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/base/json_text.h"
 #include "node/base/text.h"
-#include "node/base/uuid.h"
 #include "node/cli/args/confirmation.h"
-#include "node/cli/files/download.h"
 #include "node/cli/files/stored_images.h"
-#include "node/cli/files/upload.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/verbs/disk_snapshots.h"
-#include "node/cli/verbs/named_snapshots.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/images.h"
-#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
 
 const Parameter kImageName = {"image", "its name, as in sf image list"};
+
+/// Adds what only the image's artifact and blob know.
+struct ShownImage : ImageView {
+  std::optional<std::int64_t> max_versions = {};
+  std::vector<std::string> nodes = {};
+};
+
+void ListApiFields(ShownImage& image, auto field) {
+  ListApiFields(static_cast<ImageView&>(image), field);
+  field("max_versions", image.max_versions, {});
+  field("nodes", image.nodes, {});
+}
 
 View ImageRecord() {
   return Record({{"Name", &ImageView::name},
@@ -38,7 +44,9 @@ View ImageRecord() {
                  {"Created", &ImageView::created_at, Format::kTime},
                  {"Instances", &ImageView::instances},
                  {"Groups", &ImageView::groups},
-                 {"Versions", &ImageView::versions}});
+                 {"Versions", &ImageView::versions},
+                 {"Versions kept", &ShownImage::max_versions},
+                 {"Nodes", &ShownImage::nodes}});
 }
 
 /// Returns a text such as "group ci, 3 instances".
@@ -90,7 +98,46 @@ std::vector<std::string> ImageNames(ApiClient& client) {
   return names;
 }
 
-Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style style) {
+/// Returns the namespace's artifacts that are neither images nor snapshots.
+Result<std::vector<ArtifactView>> OtherArtifacts(ApiClient& client) {
+  auto artifacts = TRY(client.Call(endpoints::kListArtifacts));
+  const auto images = TRY(AllImages(client, {}));
+  std::erase_if(artifacts, [&](const ArtifactView& one) {
+    return one.name_space != client.name_space() || one.artifact_type == "snapshot" ||
+           std::ranges::contains(images, one.uuid, &ImageView::artifact_uuid);
+  });
+  return artifacts;
+}
+
+struct OtherFile {
+  std::string uuid;
+  std::string name_space;
+  std::string state;
+  std::string origin;
+};
+
+void ListApiFields(OtherFile& file, auto field) {
+  field("uuid", file.uuid, {});
+  field("namespace", file.name_space, {});
+  field("state", file.state, {});
+  field("origin", file.origin, {});
+}
+
+Result<Outcome> ListOtherFiles(ApiClient& client, Style style) {
+  std::vector<OtherFile> files;
+  for (const UploadView& one : TRY(client.Call(endpoints::kListUploads)))
+    files.push_back({one.uuid, one.name_space, "unfinished", "upload to node " + one.node});
+  for (const ArtifactView& one : TRY(OtherArtifacts(client)))
+    files.push_back({one.uuid, one.name_space, std::string(ToString(one.state)), one.source_url});
+  const View table = Table({{"UUID", &OtherFile::uuid},
+                            {"NAMESPACE", &OtherFile::name_space},
+                            {"STATE", &OtherFile::state},
+                            {"ORIGIN", &OtherFile::origin}});
+  return Outcome{Render(table, style, JsonText(ToApi(files)))};
+}
+
+Result<Outcome> ListImages(ApiClient& client, const Arguments& given, Style style) {
+  if (Has(given, "other")) return ListOtherFiles(client, style);
   std::string answer;
   std::vector<ListedImage> listed;
   for (const ImageView& image : TRY(AllImages(client, {.text = &answer}))) {
@@ -106,98 +153,8 @@ Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style 
   return Outcome{Render(table, style, style == Style::kJson ? answer : JsonText(ToApi(listed)))};
 }
 
-Result<Outcome> ShowNamed(ApiClient& client, const std::string& name, Style style) {
-  std::string answer;
-  if (TRY(AskImage(client, name, &answer)).missing)
-    Warn(fmt::format("the file of {} is missing: no node has it", name));
-  return Outcome{Render(ImageRecord(), style, answer)};
-}
-
 Result<Outcome> ShowImage(ApiClient& client, const Arguments& given, Style style) {
-  return ShowNamed(client, Text(given, "image"), style);
-}
-
-Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
-  if (artifact.error_message) return Fail(Code::kConflict, "{}", *artifact.error_message);
-  if (NewestVersionOf(artifact).virtual_size != 0) return {};
-  return Fail(Code::kConflict, "{} is not a disk image, is truncated, or refers to other files",
-              WithoutQueries(url));
-}
-
-Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
-  const std::string origin = "file " + std::filesystem::path(file).filename().string();
-  const auto add = [&](const std::string& upload) {
-    auto named =
-        NameImage(client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}});
-    if (!named && named.error().code == Code::kNotFound)
-      named.error().message +=
-          "; if a response was lost, the image may already have been added: see sf image show " +
-          name;
-    return named;
-  };
-  auto added = WithUpload(client, file, name, {.name_space = client.name_space()}, add);
-  if (!added && added.error().field == KeyOf(&ImageAdd::upload_uuid))
-    added.error().message.insert(0, file + ": ");
-  return added;
-}
-
-Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::string& url) {
-  const auto before = TRY(client.Call(endpoints::kListArtifacts));
-  const ArtifactView artifact = TRY(FetchImage(client, url));
-  const HeldInterruption held("deleting the download");
-  auto named = CheckIsDisk(artifact, url);
-  if (named)
-    named = NameImage(
-        client, name,
-        {.blob_uuid = artifact.blob_uuid, .metadata = {{kOriginKey, WithoutQueries(url)}}});
-  if (!std::ranges::contains(before, artifact.uuid, &ArtifactView::uuid))
-    DeleteInterimArtifact(client, artifact.uuid);
-  return named;
-}
-
-/// NameImage() accepts only disks, so the variables get their name as a label.
-Result<void> AddUefiVariables(ApiClient& client, const std::string& name, const std::string& file) {
-  const ArtifactView upload =
-      TRY(UploadFile(client, file, "nvram-" + MakeUuid(), {.name_space = client.name_space()}));
-  const HeldInterruption held("deleting the upload");
-  auto named = client.Call(endpoints::kSetLabel, {name}, {upload.blob_uuid.value_or("")});
-  DeleteInterimArtifact(client, upload.uuid);
-  TRY(std::move(named));
-  return {};
-}
-
-Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style) {
-  constexpr std::string_view kBlobPrefix = "sf://blob/";
-  const std::string& name = Text(given, "name");
-  const std::string& source = Text(given, "source");
-  const bool is_url = source.contains("://");
-  if (std::error_code ignored; !is_url && !std::filesystem::exists(source, ignored)) {
-    return Fail(
-        Code::kInvalid,
-        "invalid source '{}': expected an existing file or a URL (usage: sf image add NAME FILE)",
-        source);
-  }
-  if (is_url) TRY(CheckLacks(given, {"nvram"}, "requires a local file"));
-  TRY(CheckNewImageName(client, name));
-  if (Has(given, "nvram")) {
-    TRY(AddUefiVariables(client, name, source));
-  } else if (source.starts_with(kBlobPrefix)) {
-    TRY(NameImage(client, name, {.blob_uuid = source.substr(kBlobPrefix.size())}));
-  } else {
-    TRY(is_url ? AddFromUrl(client, name, source) : AddFromFile(client, name, source));
-  }
-  return ShowNamed(client, name, style);
-}
-
-Result<Outcome> SaveImage(ApiClient& client, const Arguments& given, Style style) {
-  TRY(CheckNewImageName(client, Text(given, "name")));
-  return SaveDiskAsImage(client, given, Text(given, "name"), style);
-}
-
-Result<Outcome> FetchNewest(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const std::string& url = Text(given, "url");
-  TRY(CheckIsDisk(TRY(FetchImage(client, url)), url));
-  return Outcome{};
+  return ShowNamedImage(client, Text(given, "image"), style);
 }
 
 /// Returns the UUID of the artifact of `image`, if the namespace may change it.
@@ -220,8 +177,17 @@ Result<void> CheckIsNoSnapshot(const ImageView& image) {
               image.name);
 }
 
+Result<void> DeleteOtherFile(ApiClient& client, const std::string& uuid) {
+  if (!std::ranges::contains(TRY(OtherArtifacts(client)), uuid, &ArtifactView::uuid))
+    return client.Call(endpoints::kDeleteUpload, {uuid});
+  TRY(client.Call(endpoints::kDeleteArtifact, {uuid}));
+  return {};
+}
+
 Result<void> DeleteNamed(ApiClient& client, const Arguments& given, const std::string& name) {
-  const ImageView image = TRY(AskImage(client, name));
+  auto found = AskImage(client, name);
+  if (MeansOtherFile(name, found)) return DeleteOtherFile(client, name);
+  const ImageView image = TRY(std::move(found));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
   TRY(CheckIsNoSnapshot(image));
   const bool is_fetched_again =
@@ -246,6 +212,7 @@ struct ListedVersion : VersionView {
   double created_at = 0;
   std::string origin;
   std::int64_t instance_count = 0;
+  std::vector<std::string> nodes;
 };
 
 void ListApiFields(ListedVersion& version, auto field) {
@@ -253,6 +220,7 @@ void ListApiFields(ListedVersion& version, auto field) {
   field("created_at", version.created_at, {});
   field("origin", version.origin, {});
   field("instance_count", version.instance_count, {});
+  field("nodes", version.nodes, {});
 }
 
 Result<std::vector<VersionView>> VersionsOf(ApiClient& client, const ImageView& image) {
@@ -262,17 +230,23 @@ Result<std::vector<VersionView>> VersionsOf(ApiClient& client, const ImageView& 
 
 Result<Outcome> ListVersions(ApiClient& client, const Arguments& given, Style style) {
   const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  if (Has(given, "keep")) {
+    const std::int64_t keep = TRY(WholeNumber("--keep", Text(given, "keep")));
+    const std::string artifact = TRY(OwnArtifactOf(client, image));
+    TRY(client.Call(endpoints::kSetMaxVersions, {artifact}, {keep}));
+  }
   std::vector<ListedVersion> listed;
   for (const VersionView& version : TRY(VersionsOf(client, image))) {
     const BlobView blob = TRY(client.Call(endpoints::kGetBlob, {version.uuid}));
     listed.push_back({version, blob.fetched_at, TextAt(blob.metadata, kOriginKey),
-                      std::ssize(version.instances)});
+                      std::ssize(version.instances), blob.locations});
   }
   const View table = Table({{"VERSION", &VersionView::index},
                             {"CREATED", &ListedVersion::created_at, Format::kTime},
                             {"SIZE", &VersionView::size, Format::kBytes},
                             {"INSTANCES", &ListedVersion::instance_count},
-                            {"ORIGIN", &ListedVersion::origin}});
+                            {"ORIGIN", &ListedVersion::origin},
+                            {"NODES", &ListedVersion::nodes}});
   return Outcome{Render(table, style, JsonText(ToApi(listed)))};
 }
 
@@ -306,39 +280,6 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
   if (const ArtifactView now = TRY(client.Call(endpoints::kGetArtifact, {artifact}));
       now.shared || now.shared_with_children)
     TRY(client.Call(endpoints::kUnshareArtifact, {artifact}));
-  if (!TRY(AskImage(client, image.url)).shared) return Outcome{};
-  std::vector<std::string> others;
-  for (const ArtifactView& other : TRY(client.Call(endpoints::kListArtifacts))) {
-    const auto is_same = [&image](const auto& version) {
-      return version.second.uuid == image.blob_uuid;
-    };
-    if (other.shared && std::ranges::any_of(other.blobs, is_same))
-      others.push_back(other.source_url);
-  }
-  return Fail(Code::kConflict,
-              "{} is still shared, because these shared artifacts contain the same file: {}",
-              image.name, fmt::join(others, ", "));
-}
-
-Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const std::string& name = Text(given, "image");
-  if (const std::size_t slash = name.rfind('/');
-      slash != std::string::npos && !name.ends_with('/') && !name.contains(':')) {
-    const std::string snapshot = name.substr(slash + 1);
-    const auto all = TRY(SnapshotsOf(client, name.substr(0, slash), snapshot));
-    TRY(DownloadSnapshot(client, all[TRY(PositionOfSnapshot(all, snapshot))],
-                         Text(given, "destination")));
-    return Outcome{};
-  }
-  const ImageView image = TRY(AskImage(client, name));
-  const ArtifactView artifact =
-      TRY(image.artifact_uuid ? client.Call(endpoints::kGetArtifact, {*image.artifact_uuid})
-                              : FetchImage(client, image.name));
-  if (!image.artifact_uuid) TRY(CheckIsDisk(artifact, image.url));
-  std::filesystem::path file = Text(given, "destination");
-  if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
-    file /= std::filesystem::path(WithoutQueries(image.name)).filename();
-  TRY(DownloadNewest(client, artifact, file));
   return Outcome{};
 }
 
@@ -349,57 +290,61 @@ Verb ImageVerb(std::string_view name, const endpoints::Operation& endpoint, std:
   return verb;
 }
 
-Verb SaveVerb() {
-  Verb verb =
-      ImageVerb("save", endpoints::kTakeSnapshot, "Save a disk of an instance as an image.",
-                "save golden web1",
-                {{"name", "name of the image"},
-                 {"instance", "its name or UUID"},
-                 {"-d,--device", "the disk, such as vdc (default: the first)"},
-                 {"--thin", "store only the differences from the disk's image", {}, Type::kSwitch},
-                 Hidden(YesFlag())},
-                &SaveImage);
-  verb.confirmation = {.loss = &LossOfEach<&LossOfOldestUnnamed>, .binds_scripts = true};
-  return verb;
+Verb ListImagesVerb() {
+  return ImageVerb("list", endpoints::kListImageNames,
+                   "List the images that you can use: short names, your own, and shared ones.",
+                   "list",
+                   {{"--other",
+                     "instead, list unfinished uploads, and files that are not disk images",
+                     {},
+                     Type::kSwitch}},
+                   &ListImages);
+}
+
+Verb VersionsVerb() {
+  return ImageVerb(
+      "versions", endpoints::kListArtifactVersions,
+      "List the versions of an image, oldest first, or set how many are kept.", "versions mine",
+      {kImageName,
+       {"--keep", "keep this many versions from now on, and delete older ones", {}, Type::kNumber}},
+      &ListVersions);
 }
 
 }  // namespace
+
+Result<Outcome> ShowNamedImage(ApiClient& client, const std::string& name, Style style) {
+  ShownImage image{TRY(AskImage(client, name))};
+  if (image.missing) Warn(fmt::format("the file of {} is missing: no node has it", name));
+  // Scripts ask whether an image exists, so a failure to get these details must not fail them.
+  if (image.artifact_uuid && image.blob_uuid) {
+    if (const auto artifact = client.Call(endpoints::kGetArtifact, {*image.artifact_uuid}))
+      image.max_versions = artifact->max_versions;
+    if (const auto blob = client.Call(endpoints::kGetBlob, {*image.blob_uuid}))
+      image.nodes = blob->locations;
+  }
+  return Outcome{Render(ImageRecord(), style, JsonText(ToApi(image)))};
+}
 
 Noun ImageNoun() {
   return {
       "image",
       "Disk images",
       &ImageNames,
-      {ImageVerb("list", endpoints::kListImageNames,
-                 "List the images that you can use: short names, your own, and shared ones.",
-                 "list", {}, &ListImages),
-       ImageVerb("show", endpoints::kGetImage, "Show an image and what uses it.", "show mine",
-                 {kImageName}, &ShowImage),
-       ImageVerb("add", endpoints::kAddImage,
-                 "Add an image from a file or URL. If the name exists, this adds a new version.",
-                 "add mine disk.qcow2",
-                 {{"name", "name of the image"},
-                  {"source", "a file, a URL, or the sf://blob/UUID of an unnamed snapshot"},
-                  {"--nvram",
-                   "the file has UEFI variables, for --nvram-template label:NAME",
-                   {},
-                   Type::kSwitch}},
-                 &AddImage),
-       SaveVerb(),
-       ImageVerb("fetch", endpoints::kCacheArtifact,
-                 "Fetch the newest file of a URL or a short name before an instance needs it.",
-                 "fetch debian:13", {{"url", "a URL, or a short name"}}, &FetchNewest),
-       ImageVerb("delete", endpoints::kDeleteArtifact, "Delete images. Instances keep their disks.",
-                 "delete mine",
-                 {{"image", "names, as in sf image list", {}, Type::kMany},
-                  {"-y,--yes",
-                   "do not ask for confirmation, even if a group uses the image",
-                   {},
-                   Type::kSwitch}},
-                 &DeleteImages),
-       ImageVerb("versions", endpoints::kListArtifactVersions,
-                 "List the versions of an image, oldest first.", "versions mine", {kImageName},
-                 &ListVersions),
+      {ListImagesVerb(),
+       ImageVerb("show", endpoints::kGetImage,
+                 "Show an image, what uses it, and which nodes have it.", "show mine", {kImageName},
+                 &ShowImage),
+       AddImageVerb(), SaveImageVerb(), FetchImageVerb(),
+       ImageVerb(
+           "delete", endpoints::kDeleteArtifact, "Delete images. Instances keep their disks.",
+           "delete mine",
+           {{"image", "names, as in sf image list, or UUIDs from its --other", {}, Type::kMany},
+            {"-y,--yes",
+             "do not ask for confirmation, even if a group uses the image",
+             {},
+             Type::kSwitch}},
+           &DeleteImages),
+       VersionsVerb(),
        ImageVerb("delete-version", endpoints::kDeleteArtifactVersion,
                  "Delete a version of an image. The newest remaining one is then used.",
                  "delete-version mine 2",
@@ -410,12 +355,7 @@ Noun ImageNoun() {
                  "share mine", {kImageName, Hidden(YesFlag())}, &ShareImage),
        ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare mine",
                  {kImageName}, &UnshareImage),
-       ImageVerb("download", endpoints::kDownloadBlob,
-                 "Download an image, or all disks of a snapshot, to new files.",
-                 "download mine disk.qcow2",
-                 {{"image", "its name, as in sf image list, or INSTANCE/SNAPSHOT"},
-                  {"destination", "local file to create, or a directory"}},
-                 &DownloadImage)}};
+       DownloadImageVerb()}};
 }
 
 }  // namespace sf::cli

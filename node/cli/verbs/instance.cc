@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fmt/chrono.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/cli/args/confirmation.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
-#include "node/cli/ssh/program.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/instance_set.h"
 #include "node/cli/verbs/instance_waits.h"
+#include "node/cli/verbs/kept_disks.h"
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/ports.h"
 #include "node/cli/verbs/power.h"
@@ -55,11 +59,15 @@ View InstanceTable() {
 }
 
 std::vector<Column> InterfaceColumns() {
-  return {
-      {"UUID", &InterfaceView::uuid},    {"NETWORK", &InterfaceView::network_uuid},
-      {"ADDRESS", &InterfaceView::ipv4}, {"FLOATING", &InterfaceView::floating},
-      {"MAC", &InterfaceView::mac},      {"MODEL", &InterfaceView::model},
-      {"STATE", &InterfaceView::state},  {"ADMITS", &InterfaceView::floating, Format::kAdmitted}};
+  return {{"UUID", &InterfaceView::uuid},
+          {"NETWORK", &InterfaceView::network_uuid},
+          {"ADDRESS", &InterfaceView::ipv4},
+          {"FLOATING", &InterfaceView::floating},
+          {"MAC", &InterfaceView::mac},
+          {"MODEL", &InterfaceView::model},
+          {"STATE", &InterfaceView::state},
+          {"ADMITS", &InterfaceView::floating, Format::kAdmitted},
+          {"PUBLISHED", &InterfaceView::published, Format::kPublished}};
 }
 
 View InstanceRecord() {
@@ -94,6 +102,9 @@ View InstanceRecord() {
               {"Next snapshot",
                {&InstanceView::snapshots, &SnapshotScheduleView::next_at},
                Format::kOptionalTime},
+              {"Snapshot error",
+               {&InstanceView::snapshots, &SnapshotScheduleView::error},
+               Format::kOptional},
               {"Password", &InstanceView::password, Format::kOptional}},
              {{"Disks",
                &InstanceView::disk_spec,
@@ -118,17 +129,19 @@ Verb ShowInstanceVerb() {
 }
 
 Verb UsageVerb() {
-  return MakeVerb("usage", endpoints::kListInstanceUsage,
-                  "List the resource usage of running instances, busiest first.", "usage",
-                  OnTerminal(&UsageOnTerminal,
-                             Table({{"UUID", &PresentUsageView::uuid},
-                                    {"NAME", &PresentUsageView::name},
-                                    {"NAMESPACE", &PresentUsageView::name_space},
-                                    {"CPUS", &PresentUsageView::cpus},
-                                    {"BUSY", &PresentUsageView::busy_cpus},
-                                    {"MEMORY", &PresentUsageView::memory},
-                                    {"USED", &PresentUsageView::guest_memory, Format::kBytes}})),
-                  {ChildrenFlag()});
+  return MakeVerb(
+      "usage", endpoints::kListInstanceUsage,
+      "List the resource usage of running instances, busiest first.", "usage",
+      OnTerminal(&UsageOnTerminal, Table({{"UUID", &PresentUsageView::uuid},
+                                          {"NAME", &PresentUsageView::name},
+                                          {"NAMESPACE", &PresentUsageView::name_space},
+                                          {"CPUS", &PresentUsageView::cpus},
+                                          {"BUSY", &PresentUsageView::busy_cpus},
+                                          {"MEMORY", &PresentUsageView::memory},
+                                          {"USED", &PresentUsageView::guest_memory, Format::kBytes},
+                                          {"DISK/S", &PresentUsageView::disk_rate, Format::kBytes},
+                                          {"NODE", &PresentUsageView::node}})),
+      {ChildrenFlag()});
 }
 
 Verb AddInterfaceVerb() {
@@ -245,15 +258,53 @@ Result<json> RequestWithTags(const Arguments& given) {
 /// A tag may select more than the user thinks.
 Result<std::string> LossByTag(ApiClient& /*client*/, const std::vector<Target>& targets) {
   if (!Has(targets.front().given, "tag")) return "";
-  return fmt::format("This deletes {}, with all disks.", LabelsOf(targets));
+  return fmt::format("This deletes {}, with all disks.{}", LabelsOf(targets),
+                     Has(targets.front().given, "purge") ? " This cannot be undone." : "");
+}
+
+/// A user who has typed a UUID may have another instance of that name.
+std::string ReferenceForUndo(const ApiClient& client, const Arguments& given,
+                             const InstanceView& instance) {
+  if (!Has(given, "tag") && IsUuid(Text(given, "instance"))) return instance.uuid;
+  if (instance.name_space == client.settings().name_space) return instance.name;
+  return ReferenceTo(instance.name_space, instance.name);
+}
+
+Result<void> FinishDelete(ApiClient& client, const Arguments& given, std::string& response) {
+  const auto instance = TRY(ParseAnswer<InstanceView>(response));
+  auto deleted = Await<&AwaitDeletion>(client, given, response);
+  if (instance.undo_until) {
+    Hint(
+        fmt::format("the disks of {} are kept until {:%Y-%m-%d %H:%M:%S} UTC; to go back: sf "
+                    "instance restore {} --undo",
+                    instance.name, fmt::gmtime(static_cast<std::time_t>(*instance.undo_until)),
+                    ReferenceForUndo(client, given, instance)));
+  }
+  return deleted;
+}
+
+/// A user who must get rid of data should not believe that all of it is gone.
+Result<void> MentionEarlierDisks(ApiClient& client, const Arguments& given, json& /*body*/) {
+  if (!Has(given, "purge") || ::isatty(STDERR_FILENO) != 1) return {};
+  const std::string mention = MentionKeptDisks(client, Text(given, "instance"));
+  if (!mention.empty()) Hint("--purge erases only the current disks; " + mention);
+  return {};
+}
+
+Parameter EraseFlag() {
+  return {"--purge",
+          "erase the disks at once instead of keeping them for sf instance restore --undo",
+          &InstanceDelete::purge, Type::kSwitch};
 }
 
 Verb DeleteVerb() {
   Verb verb = MakeVerb("delete", endpoints::kDeleteInstance,
-                       "Delete an instance with its disks, and wait until it is gone.",
-                       "delete web1", Nothing(), {kInstance, NamespaceFlag()});
-  return Confirmed({.loss = &LossByTag, .binds_scripts = true},
-                   WithTagSelection(Waiting<&AwaitDeletion>(std::move(verb))));
+                       "Delete an instance, and wait until it is gone. Its disks are kept for an "
+                       "undo, by default for 24 hours.",
+                       "delete web1", Nothing(), {kInstance, NamespaceFlag(), EraseFlag()});
+  verb.prepare = &MentionEarlierDisks;
+  verb.finish = &FinishDelete;
+  return Confirmed({.loss = &LossByTag, .binds_scripts = true}, WithTagSelection(std::move(verb)));
 }
 
 Result<void> FinishCreate(ApiClient& client, const Arguments& given, std::string& response) {
@@ -318,19 +369,8 @@ std::vector<Verb> CopyVerbs() {
       MakeVerb("screenshot", endpoints::kTakeScreenshot, "Print a screenshot, as a PNG.",
                "screenshot web1 > web1.png", RawText(), {kInstance});
   screenshot.run = &PrintScreenshot;
-  Verb viewer =
-      MakeVerb("vdiconsole", endpoints::kGetViewerFile, "Open the screen with remote-viewer.",
-               "vdiconsole web1", Nothing(), {kInstance});
-  viewer.prepare = &FindViewer;
-  viewer.finish = [](ApiClient& client, const Arguments& given, std::string& response) {
-    return OpenViewer(client, given, std::exchange(response, "null"));
-  };
   return {
-      SnapshotVerb(),
-      Hidden(viewer),
-      ListSnapshotsVerb(),
-      DeleteSnapshotVerb(),
-      screenshot,
+      SnapshotVerb(), ListSnapshotsVerb(), DeleteSnapshotVerb(), screenshot,
       Hidden(MakeVerb("vdiconsolefile", endpoints::kGetViewerFile,
                       "Print a file for remote-viewer. Its password is valid for a few minutes.",
                       "vdiconsolefile web1 > web1.vv", RawText(), {kInstance}))};
@@ -344,6 +384,7 @@ Noun InstanceNoun() {
       "Virtual machines",
       &ListNames<endpoints::kListInstances, &InstanceView::name>,
       {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), WithCloning(CreateVerb()),
+       SetInstanceVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        RestoreVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        RebuildVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        Waiting<&AwaitCreation>(MakeVerb(
@@ -355,11 +396,10 @@ Noun InstanceNoun() {
                 "Schedule the deletion of an instance, or cancel it.", "delete-after web1 2h",
                 InstanceRecord(), {kInstance, {"time", "90m, 8h, 2d, or never"}},
                 &DeleteAfterRequest),
-       Hidden(Waiting<&AwaitDeletions>(
-           MakeVerb("delete-all", endpoints::kDeleteAllInstances,
-                    "Delete all instances of the namespace with their disks, and wait until "
-                    "they are gone.",
-                    "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()}))),
+       Hidden(Waiting<&AwaitDeletions>(MakeVerb(
+           "delete-all", endpoints::kDeleteAllInstances,
+           "Delete all instances of the namespace, and wait until they are gone.",
+           "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag(), EraseFlag()}))),
        MakeVerb("interfaces", endpoints::kListInstanceInterfaces, "List the NICs of an instance.",
                 "interfaces web1", Table(InterfaceColumns()), {kInstance}),
        AddInterfaceVerb(), ConsoleLogVerb(),

@@ -45,6 +45,8 @@ Result<json> ParsePairs(std::string_view flag, const std::string& text) {
     if (key.empty() || value.is_null()) {
       return Fail(Code::kInvalid, "invalid {} '{}': expected key=value,key=value", flag, text);
     }
+    if (Trimmed(value.get<std::string>()).empty())
+      return Fail(Code::kInvalid, "{}: {} is empty", flag, key);
     pairs[key] = value;
   }
   return pairs;
@@ -207,6 +209,21 @@ void HintAtSecondDisk(const Arguments& given, const json& disks) {
                   Text(given, "disk"), WithoutQueries(Text(given, "image"))));
 }
 
+std::vector<Parameter> FirmwareParameters() {
+  return {
+      {"--uefi",
+       "boot with UEFI instead of BIOS (default: only if the first disk needs it)",
+       {},
+       Type::kSwitch},
+      {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
+      {"--nvram-template",
+       "UEFI variables: label:NAME from sf image add --nvram, or sf://blob/UUID",
+       &InstanceCreate::nvram_template},
+      {"--tpm-template",
+       "state of the TPM: label:NAME from sf image add --tpm, or sf://blob/UUID; needs --windows",
+       &InstanceCreate::tpm_template}};
+}
+
 }  // namespace
 
 // The name of a network may contain both separators, so they count only before an address.
@@ -228,67 +245,69 @@ Result<json> DiskOfWord(const std::string& text) {
   const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
   const bool is_name = base.is_null() && !LooksLikeSize(text);
   if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
+  if (text.ends_with('@'))
+    return Fail(Code::kInvalid, "the image of disk {} is empty; for a blank disk, omit the @",
+                text);
   disk["size"] = TRY(Size("disk size", size, kGigabyte));
   disk["base"] = base;
   return disk;
 }
 
 std::vector<Parameter> InstanceParameters() {
-  return {{"name", "letters, digits and hyphens; also used as the guest's host name",
-           &InstanceCreate::name},
-          {"[image | cpus memory]",
-           "a name from sf image list, a URL, or a file such as ./disk.qcow2. The instance gets 8 "
-           "GB of free disk, your SSH key and the network 'default'. The long form, such as 2 4G, "
-           "specifies CPUs and memory, and applies none of these defaults",
-           {},
-           Type::kMany},
-          {"--cpus COUNT", "virtual CPUs (default 1)"},
-          {"--memory SIZE", "in MB, or with a unit: 2G (default 1G)"},
-          {"-d,--disk",
-           "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name from sf image "
-           "list, a URL, or a file",
-           {},
-           Type::kMany},
-          {"-D,--diskspec SPEC",
-           "size=GB,base=URL,bus=BUS,type=disk|cdrom; disks from -d come first in the guest",
-           {},
-           Type::kMany},
-          kFloated,
-          OpenPortsFlag(),
-          kNetworkFlag,
-          kNetworkSpec,
-          {"-i,--sshkey FILE", "SSH public key file to authorize for login"},
-          {"-I,--sshkeydata KEY", "the SSH public key itself; '' for none"},
-          {"-u,--userdata FILE",
-           "file with user data: a script or a cloud-config; - for standard input"},
-          {"-U,--encodeduserdata BASE64", "user data in base64"},
-          {"-p,--placement NODE", "the node to run on", &InstanceCreate::placed_on},
-          {"-V,--videospec SPEC", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
-          {"-m,--metadata KEY=VALUE", "metadata entry", {}, Type::kMany},
-          {"-s,--side-channel",
-           "name of a virtio-serial port (default: sf-agent; '' for none)",
-           {},
-           Type::kMany},
-          {"--agent", "start the agent from the config drive (default)", {}, Type::kSwitch},
-          {"--no-agent", "do not start the agent", {}, Type::kSwitch},
-          {"--device",
-           "a PCI device from sf node devices, as VENDOR:PRODUCT, like 10de:2684; with sf group "
-           "set, none removes it",
-           &InstanceCreate::devices, Type::kMany},
-          {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
-           &InstanceCreate::windows, Type::kSwitch},
-          {"--hyperv", "enable Hyper-V enlightenments, for Windows", &InstanceCreate::hyperv,
-           Type::kSwitch},
-          {"--configdrive TYPE", "openstack-disk or none"},
-          {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
-          {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
-          {"--nvram-template",
-           "UEFI variables: label:NAME from sf image add --nvram, or sf://blob/UUID",
-           &InstanceCreate::nvram_template},
-          {"--delete-after DURATION", "delete it after this time: 90m, 8h, 2d",
-           &InstanceCreate::delete_after_s, Type::kSeconds},
-          {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
-          NamespaceFlag()};
+  std::vector<Parameter> parameters = {
+      {"name", "letters, digits and hyphens; also used as the guest's host name",
+       &InstanceCreate::name},
+      {"[image | cpus memory]",
+       "a name from sf image list, a URL, or a file such as ./disk.qcow2. The instance gets 8 "
+       "GB of free disk, your SSH key and the network 'default'. The long form, such as 2 4G, "
+       "specifies CPUs and memory, and applies none of these defaults",
+       {},
+       Type::kMany},
+      {"--cpus COUNT", "virtual CPUs (default 1)"},
+      {"--memory SIZE", "in MB, or with a unit: 2G (default 1G)"},
+      {"-d,--disk",
+       "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name from sf image "
+       "list, a URL, or a file",
+       {},
+       Type::kMany},
+      {"-D,--diskspec SPEC",
+       "size=GB,base=URL,bus=BUS,type=disk|cdrom; disks from -d come first in the guest",
+       {},
+       Type::kMany},
+      kFloated,
+      OpenPortsFlag(),
+      kNetworkFlag,
+      kNetworkSpec,
+      {"-i,--sshkey FILE", "SSH public key file to authorize for login"},
+      MayBeEmpty({"-I,--sshkeydata KEY", "the SSH public key itself; '' for none"}),
+      {"-u,--userdata FILE",
+       "file with user data: a script or a cloud-config; - for standard input"},
+      {"-U,--encodeduserdata BASE64", "user data in base64"},
+      {"-p,--placement NODE", "the node to run on", &InstanceCreate::placed_on},
+      {"-V,--videospec SPEC", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
+      {"-m,--metadata KEY=VALUE", "metadata entry", {}, Type::kMany},
+      MayBeEmpty({"-s,--side-channel",
+                  "name of a virtio-serial port (default: sf-agent; '' for none)",
+                  {},
+                  Type::kMany}),
+      {"--agent", "start the agent from the config drive (default)", {}, Type::kSwitch},
+      {"--no-agent", "do not start the agent", {}, Type::kSwitch},
+      {"--device",
+       "a PCI device from sf node devices, as VENDOR:PRODUCT, like 10de:2684; with sf group "
+       "set, none removes it",
+       &InstanceCreate::devices, Type::kMany},
+      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
+       &InstanceCreate::windows, Type::kSwitch},
+      {"--hyperv", "enable Hyper-V enlightenments, for Windows", &InstanceCreate::hyperv,
+       Type::kSwitch},
+      {"--configdrive TYPE", "openstack-disk or none"}};
+  parameters.append_range(FirmwareParameters());
+  parameters.insert(parameters.end(),
+                    {{"--delete-after DURATION", "delete it after this time: 90m, 8h, 2d",
+                      &InstanceCreate::delete_after_s, Type::kSeconds},
+                     {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
+                     NamespaceFlag()});
+  return parameters;
 }
 
 Result<json> InstanceRequest(const Arguments& typed) {

@@ -2,6 +2,7 @@
 #include "node/cli/verbs/instance_waits.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "node/base/reference.h"
 #include "node/cli/output/progress.h"
@@ -48,6 +49,37 @@ Result<void> AwaitState(ApiClient& client, InstanceState wanted, std::string& an
 
 Result<void> AwaitCreation(ApiClient& client, std::string& answer) {
   return AwaitState(client, InstanceState::kCreated, answer);
+}
+
+Result<bool> HasRestarted(const InstanceView& instance) {
+  if (!TRY(HasArrived(instance, InstanceState::kCreated))) return false;
+  if (!instance.restart) return true;
+  if (instance.restart->state != RestartState::kFailed) return false;
+  return Fail(Code::kConflict, "{} was not changed: {}", instance.name,
+              instance.restart->error.value_or(""));
+}
+
+Result<void> AwaitRestart(ApiClient& client, std::string& answer) {
+  auto instance = TRY(ParseAnswer<InstanceView>(answer));
+  Progress progress;
+  Elapsed moved{};
+  std::int64_t copied = 0;
+  const auto has_ended = [&](Elapsed waited) -> Result<bool> {
+    if (TRY(HasRestarted(instance))) return true;
+    const RestartView restart = instance.restart.value_or(RestartView{RestartState::kStarting});
+    if (std::exchange(copied, restart.copied_bytes) != restart.copied_bytes) moved = waited;
+    if (waited - moved >= client.patience()) {
+      return Fail(Code::kNotReady, "{} is still {} after {} s; the operation continues",
+                  instance.name, ToString(restart.state), client.patience().count());
+    }
+    const bool copies = restart.state == RestartState::kCopying;
+    progress.Show(instance.name, ToString(restart.state),
+                  copies ? ByteProgress{copied, restart.total_bytes} : ByteProgress());
+    return false;
+  };
+  // The first UUID finds each successor.
+  const std::string uuid = instance.uuid;
+  return Watch(client, endpoints::kGetInstance, {uuid}, instance, has_ended, &answer);
 }
 
 Result<void> AwaitDeletion(ApiClient& client, std::string& answer) {

@@ -6,12 +6,19 @@
 
 #include "node/cli/client.h"
 #include "node/types/group.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 
 /// Waits until the instance in `answer` runs. `answer` then has its last state, also after an
 /// error.
 Result<void> AwaitCreation(ApiClient& client, std::string& answer);
+
+/// Does the same until its resize or move has ended.
+Result<void> AwaitRestart(ApiClient& client, std::string& answer);
+
+/// Returns whether the resize or move of `instance` has ended, or kConflict if it has failed.
+Result<bool> HasRestarted(const InstanceView& instance);
 
 /// Does the same until it is gone.
 Result<void> AwaitDeletion(ApiClient& client, std::string& answer);

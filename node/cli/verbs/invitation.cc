@@ -33,9 +33,12 @@ Result<std::string> AuthoritiesToPin(ApiClient& client) {
   return client.Call(endpoints::kGetAuthority);
 }
 
-Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name,
-                                      const InvitationRequest& request, std::string& answer) {
-  auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
+Result<std::string> MakeInvitation(ApiClient& client, const std::string& name,
+                                   const InvitationRequest& request, const json& limits) {
+  json body = ToApi(request, Spelling::kShortest);
+  // They may have nulls, which the request's type cannot hold.
+  if (!limits.empty()) body[KeyOf(&InvitationRequest::limits)] = limits;
+  auto made = client.CallForText(endpoints::kInvite, {name}, std::move(body));
   if (made || made.error().code != Code::kNotFound || request.parent || !made.error().field.empty())
     return made;
   return Fail(Code::kUnauthorized, "only the system namespace may do this");
@@ -48,25 +51,31 @@ std::string DescribeReach(const InvitationView& made) {
       made.name_space, ReachInWords(made.reach));
 }
 
+std::string DescribeDefaultQuota(const InvitationView& made) {
+  if (!made.default_disk_quota) return "";
+  return fmt::format(
+      "\n{} may use half of the cluster's disk space, now {} GB. An administrator can change that "
+      "with sf namespace limit.\n",
+      made.name_space, *made.default_disk_quota);
+}
+
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   constexpr std::size_t kShownUrls = 3;
   const std::string& name = Text(given, "namespace");
   InvitationRequest request;
   if (Has(given, "keyname")) request.key_name = Text(given, "keyname");
-  if (request.key_name == "") return Fail(Code::kInvalid, "--keyname is empty");
   if (Has(given, "email")) request.email = Text(given, "email");
-  if (request.email == "") return Fail(Code::kInvalid, "--email is empty");
   request.replace = Has(given, "replace");
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
   if (Has(given, "expires"))
     request.expires_in = TRY(Lifetime("--expires", Text(given, "expires")));
   if (Has(given, "parent")) request.parent = Text(given, "parent");
-  if (const json limits = TRY(AmountsOf(given)); !limits.empty())
-    request.limits = TRY(ReadRequest<LimitsRequest>(limits));
+  const json limits = TRY(AmountsOf(given));
+  TRY(ReadRequest<LimitsRequest>(limits));
   const std::string authorities = TRY(AuthoritiesToPin(client));
-  std::string answer;
-  const InvitationView made = TRY(MakeInvitation(client, name, request, answer));
+  const std::string answer = TRY(MakeInvitation(client, name, request, limits));
+  const auto made = TRY(ParseAnswer<InvitationView>(answer));
 
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.
@@ -96,7 +105,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
       made.email ? fmt::format("{} can now log in to {} with single sign-on.", *made.email, name)
                  : fmt::format("Send these to {} securely, as you would a password.", name);
   return Outcome{fmt::format("{}\n\nIn a browser:\n  {}\n\nIn a terminal:\n  {}\n{}", heading, link,
-                             line, DescribeReach(made))};
+                             line, DescribeReach(made) + DescribeDefaultQuota(made))};
 }
 
 }  // namespace
@@ -124,7 +133,8 @@ Verb InviteVerb() {
             "the key sees state, but no contents, and changes nothing",
             {},
             Type::kSwitch},
-           {"--expires DURATION", "expire the key after this time: 12h, 30d"},
+           {"--expires DURATION", "expire the key after this time: 12h, 30d",
+            &KeyRights::expires_in, Type::kSeconds},
            {"--parent NAMESPACE", kParentHelp}}));
   verb.run = &Invite;
   return verb;

@@ -4,11 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <functional>
 
 #include "node/base/text.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/verbs/disk_snapshots.h"
+#include "node/cli/verbs/kept_disks.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
 #include "node/types/error.h"
@@ -39,26 +39,64 @@ std::vector<std::string> NotesOn(const NamedSnapshotView& snapshot, bool with_in
   return notes;
 }
 
+Result<std::vector<NamedSnapshotView>> SnapshotsToList(ApiClient& client, const Arguments& given) {
+  if (Has(given, "instance")) return SnapshotsOf(client, Text(given, "instance"));
+  NamedSnapshotQuery query;
+  query.children = Has(given, "children");
+  query.unnamed = true;
+  return client.Call(endpoints::kFindNamedSnapshots, {}, query);
+}
+
+Result<std::vector<KeptDisksView>> KeptDisksToList(ApiClient& client, const Arguments& given) {
+  if (Has(given, "instance")) return KeptDisksOf(client, Text(given, "instance"));
+  KeptDisksQuery query;
+  query.children = Has(given, "children");
+  return ListKeptDisks(client, query);
+}
+
 Result<Outcome> ListSnapshots(ApiClient& client, const Arguments& given, Style style) {
-  std::vector<NamedSnapshotView> all;
   const bool of_one = Has(given, "instance");
-  if (of_one) {
-    TRY(CheckLacks(given, {"children"}, "cannot be used with an instance"));
-    all = TRY(SnapshotsOf(client, Text(given, "instance")));
-  } else {
-    NamedSnapshotQuery query;
-    query.children = Has(given, "children");
-    query.unnamed = true;
-    all = TRY(client.Call(endpoints::kFindNamedSnapshots, {}, query));
+  if (of_one) TRY(CheckLacks(given, {"children"}, "cannot be used with an instance"));
+  if (Has(given, "kept")) {
+    const auto kept = TRY(KeptDisksToList(client, given));
+    const bool has_others = std::ranges::any_of(kept, [&client](const KeptDisksView& one) {
+      return one.name_space != client.name_space();
+    });
+    return Outcome{RenderKeptDisks(kept, style, /*with_instances=*/!of_one || has_others)};
   }
-  if (Has(given, "named")) std::erase_if(all, std::mem_fn(&NamedSnapshotView::IsUnnamed));
-  return Outcome{
-      TRY(RenderNamedSnapshots(JsonText(ToApi(all)), style, /*with_instances=*/!of_one))};
+  auto all = SnapshotsToList(client, given);
+  const bool is_for_person = style.columns > 0 && style == Style::kPretty;
+  const std::string mention =
+      is_for_person ? MentionKeptDisks(client, Text(given, "instance")) : "";
+  if (!all) {
+    if (!mention.empty()) all.error().message += "; " + mention;
+    return std::unexpected(all.error());
+  }
+  std::string text =
+      TRY(RenderNamedSnapshots(JsonText(ToApi(*all)), style, /*with_instances=*/!of_one));
+  if (!mention.empty()) text += fmt::format("\n{}\n", Printable(mention));
+  return Outcome{text};
+}
+
+/// The other snapshots of the disk are versions of the same artifact, and stay.
+Result<void> DeleteUnnamedSnapshot(ApiClient& client, const std::string& artifact,
+                                   const std::string& blob) {
+  for (const VersionView& version :
+       TRY(client.Call(endpoints::kListArtifactVersions, {artifact}))) {
+    if (version.uuid == blob && version.index)
+      TRY(client.Call(endpoints::kDeleteArtifactVersion,
+                      {artifact, std::to_string(*version.index)}));
+  }
+  return {};
 }
 
 Result<Outcome> DeleteSnapshot(ApiClient& client, const Arguments& given, Style style) {
   const std::string& instance = Text(given, "instance");
   const std::string& name = Text(given, "snapshot");
+  if (const auto kept = TRY(FindKeptDisks(client, instance, name))) {
+    TRY(client.Call(endpoints::kDeleteKeptDisks, {kept->uuid}));
+    return Outcome{Render(Nothing(), style, "null")};
+  }
   // Otherwise, a repeated command would go on to the snapshot of a deleted namesake.
   const bool exists = client.Call(endpoints::kGetInstance, {instance}).has_value();
   const auto all = TRY(SnapshotsOf(client, instance, exists ? std::nullopt : std::optional(name)));
@@ -105,6 +143,7 @@ Result<std::string> RenderNamedSnapshots(const std::string& answer, Style style,
 
 Result<std::size_t> PositionOfSnapshot(const std::vector<NamedSnapshotView>& snapshots,
                                        const std::string& name) {
+  if (name.empty()) return Fail(Code::kInvalid, "the name of the snapshot is empty");
   const auto found = std::ranges::find(snapshots, name, &NamedSnapshotView::name);
   if (found != snapshots.end()) return static_cast<std::size_t>(found - snapshots.begin());
   std::vector<std::string> others(snapshots.size());
@@ -126,24 +165,36 @@ Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std:
   return client.Call(endpoints::kFindNamedSnapshots, {}, query);
 }
 
+std::vector<std::string> SnapshotNames(ApiClient& client) {
+  std::vector<std::string> names;
+  const auto query = In<NamedSnapshotQuery>(client.name_space());
+  for (const NamedSnapshotView& one : client.Call(endpoints::kFindNamedSnapshots, {}, query)
+                                          .value_or(std::vector<NamedSnapshotView>()))
+    names.push_back(one.instance_name + "/" + one.name);
+  return names;
+}
+
 Verb ListSnapshotsVerb() {
-  Verb verb =
-      MakeVerb("snapshots", endpoints::kFindNamedSnapshots, "List snapshots, oldest first.",
-               "snapshots web1", Nothing(),
-               {{"[instance]", "its name or UUID, even if deleted (default: all)"},
-                Hidden<Parameter>(
-                    {"--named", "omit the unnamed snapshots of older clients", {}, Type::kSwitch}),
-                ChildrenFlag()});
+  Verb verb = MakeVerb("snapshots", endpoints::kFindNamedSnapshots, "List snapshots, oldest first.",
+                       "snapshots web1", Nothing(),
+                       {{"[instance]", "its name or UUID, even if deleted (default: all)"},
+                        {"--kept",
+                         "list the disks that are kept after a deletion or a replacement instead",
+                         {},
+                         Type::kSwitch},
+                        ChildrenFlag()});
+  verb.calls.push_back(endpoints::kListKeptDisks);
   verb.run = &ListSnapshots;
   return verb;
 }
 
 Verb DeleteSnapshotVerb() {
-  Verb verb =
-      MakeVerb("delete-snapshot", endpoints::kDeleteSnapshotByUuid,
-               "Delete a snapshot, and say how much that frees. The instance keeps its disks.",
-               "delete-snapshot web1 before", Nothing(),
-               {{"instance", "its name or UUID"}, {"snapshot", "its name"}});
+  Verb verb = MakeVerb("delete-snapshot", endpoints::kDeleteSnapshotByUuid,
+                       "Delete a snapshot, and say how much that frees, or erase kept disks. The "
+                       "instance keeps its current disks.",
+                       "delete-snapshot web1 before", Nothing(),
+                       {{"instance", "its name or UUID"}, {"snapshot", "its name"}});
+  verb.calls.push_back(endpoints::kDeleteKeptDisks);
   verb.run = &DeleteSnapshot;
   return verb;
 }

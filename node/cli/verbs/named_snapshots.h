@@ -22,6 +22,9 @@ Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std:
 Result<std::size_t> PositionOfSnapshot(const std::vector<NamedSnapshotView>& snapshots,
                                        const std::string& name);
 
+/// Returns the namespace's snapshots as INSTANCE/SNAPSHOT, for completion; none after an error.
+std::vector<std::string> SnapshotNames(ApiClient& client);
+
 Verb ListSnapshotsVerb();
 Verb DeleteSnapshotVerb();
 

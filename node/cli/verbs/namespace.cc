@@ -10,6 +10,7 @@
 #include "node/cli/output/terminal_views.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/invitation.h"
+#include "node/cli/verbs/kept_disks.h"
 #include "node/cli/verbs/keys.h"
 #include "node/cli/verbs/quota_flags.h"
 #include "node/types/endpoints/images.h"
@@ -25,21 +26,24 @@ using nlohmann::json;
 const Parameter kNamespace = {"namespace", "its name"};
 
 View NamespaceRecord() {
-  return OnTerminal(&NamespaceOnTerminal,
-                    Record({{"Name", &NamespaceView::name},
-                            {"State", &NamespaceView::state},
-                            {"Keys", &NamespaceView::keys},
-                            {"Lesser keys", &NamespaceView::lesser_keys},
-                            {"Trusts", {&NamespaceView::trust, &TrustView::full}},
-                            {"Limits", &NamespaceView::limits},
-                            {"May reach", &NamespaceView::reach},
-                            {"Public ports", &NamespaceView::public_ports},
-                            {"Used", &NamespaceView::used},
-                            {"Metadata", &NamespaceView::metadata},
-                            {"Parent", &NamespaceView::parent},
-                            {"Budget", &NamespaceView::effective_budget},
-                            {"Assigned", &NamespaceView::assigned},
-                            {"Stop after (s)", &NamespaceView::stop_after, Format::kOptional}}));
+  return OnTerminal(
+      &NamespaceOnTerminal,
+      Record({{"Name", &NamespaceView::name},
+              {"State", &NamespaceView::state},
+              {"Keys", &NamespaceView::keys},
+              {"Lesser keys", &NamespaceView::lesser_keys},
+              {"Trusts", {&NamespaceView::trust, &TrustView::full}},
+              {"Limits", &NamespaceView::limits},
+              {"May reach", &NamespaceView::reach, Format::kReach},
+              {"Public ports", &NamespaceView::public_ports},
+              {"Used", &NamespaceView::used},
+              {"Metadata", &NamespaceView::metadata},
+              {"Parent", &NamespaceView::parent},
+              {"Budget", &NamespaceView::effective_budget},
+              {"Assigned", &NamespaceView::assigned},
+              {"Stop after (s)", &NamespaceView::stop_after, Format::kOptional},
+              {"Default disk quota (GB)", &NamespaceView::default_disk_quota, Format::kOptional},
+              {"Nested virtualization", &NamespaceView::nested_virtualization}}));
 }
 
 Result<Outcome> ShowNamespace(ApiClient& client, const Arguments& given, Style style) {
@@ -58,6 +62,8 @@ Verb ShowNamespaceVerb() {
 
 Result<json> LimitsOf(const Arguments& given) {
   json limits = TRY(AmountsOf(given));
+  if (Has(given, "nested") || Has(given, Negated("nested")))
+    limits[KeyOf(&LimitsRequest::nested_virtualization)] = Has(given, "nested");
   if (!limits.empty()) return limits;
   return Fail(Code::kInvalid,
               "specify at least one limit, like --cpus 16, or --cpus none to remove it");
@@ -67,6 +73,8 @@ Verb LimitVerb() {
   std::vector<Parameter> parameters = WithQuotaFlags({kNamespace});
   parameters.push_back(
       {"--devices COUNT", "number of PCI devices; none are allowed unless this is set"});
+  parameters.push_back(
+      {"--nested", "allow nested virtualization, from each guest's next start", {}, Type::kSwitch});
   return MakeVerb("limit", endpoints::kSetLimits,
                   "Set the quota of a namespace; for administrators and its parent. Lowering a "
                   "quota does not delete anything.",
@@ -92,12 +100,11 @@ Verb NamespaceReachVerb() {
       {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
 }
 
-View DefaultReachRecord() { return Record({{"May reach", &DefaultReachView::reach}}); }
+View DefaultReachRecord() {
+  return Record({{"May reach", &DefaultReachView::reach, Format::kReach}});
+}
 
 Result<Outcome> ShowOrSetDefaultReach(ApiClient& client, const Arguments& given, Style style) {
-  if (Has(given, "list") && Trimmed(Text(given, "list")).empty())
-    return Fail(Code::kInvalid,
-                "the list is empty; to let new namespaces reach nothing, write none");
   std::string answer =
       TRY(Has(given, "list")
               ? client.CallForText(endpoints::kSetDefaultReach, {},
@@ -147,8 +154,8 @@ Verb ListNamespacesVerb() {
 Verb PublicPortsVerb() {
   return MakeVerb(
       "public-ports", endpoints::kSetNamespacePublicPorts,
-      "Set the ports that a namespace may publish with --public; for administrators. Ports that "
-      "are already published stay open.",
+      "Set the ports that a namespace may publish with --public, or as a range at PUBLISH_ADDRESS; "
+      "for administrators. Ports that are already published stay open.",
       "public-ports team1 80,443,20000-20099", NamespaceRecord(),
       {kNamespace,
        {"ports", "comma-separated ports and ranges, or none", &PublicPortsRequest::ports}});
@@ -174,6 +181,8 @@ Result<std::string> LossOfContent(ApiClient& client, const Target& target) {
     lost.push_back(artifact.artifact_type == "snapshot" ? "sf://snapshot/" + artifact.uuid
                                                         : artifact.source_url);
   }
+  for (const KeptDisksView& kept : TRY(ListKeptDisks(client, In<KeptDisksQuery>(name))))
+    lost.push_back(fmt::format("the kept disks {}/{}", kept.instance_name, kept.name));
   if (Has(given, "with-content")) lost.insert(lost.begin(), "all groups and networks of " + name);
   if (Has(given, "children")) {
     const auto all = TRY(client.Call(endpoints::kListNamespaces));
@@ -186,7 +195,7 @@ Result<std::string> LossOfContent(ApiClient& client, const Target& target) {
     lost.resize(kMostNamed);
     lost.push_back(fmt::format("and {} more", all - kMostNamed));
   }
-  return fmt::format("This also deletes {}.", fmt::join(lost, ", "));
+  return fmt::format("This also deletes {}. It cannot be undone.", fmt::join(lost, ", "));
 }
 
 /// Repeats the call until the namespace is gone, because its nodes need time for the instances.
@@ -216,7 +225,8 @@ Result<Outcome> DeleteWithContent(ApiClient& client, const Arguments& given, Sty
 Verb DeleteNamespaceVerb() {
   Verb verb = MakeVerb(
       "delete", endpoints::kDeleteNamespace,
-      "Delete a namespace with its keys, images and snapshots; for administrators and its parent.",
+      "Delete a namespace with its keys, images, snapshots and kept disks; for administrators and "
+      "its parent.",
       "delete team1", Nothing(),
       {kNamespace,
        {"--with-content", "also delete its groups, instances and networks", {}, Type::kSwitch},
@@ -256,7 +266,8 @@ Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
 
 Verb CleanVerb() {
   Verb verb = MakeVerb("clean", endpoints::kCleanNamespace,
-                       "Delete all instances, networks and artifacts of the namespace.",
+                       "Delete all instances, networks and artifacts of the namespace, and erase "
+                       "all its disks, also the kept ones.",
                        "clean team1 --confirm", Nothing(),
                        {{"[name]", "name of the namespace (default: your own)"},
                         ConfirmFlag(),

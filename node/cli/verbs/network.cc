@@ -30,7 +30,7 @@ View NetworkRecord() {
                             {"DHCP", &NetworkView::provide_dhcp},
                             {"NAT", &NetworkView::provide_nat},
                             {"DNS", &NetworkView::provide_dns},
-                            {"May reach", &NetworkView::reachable},
+                            {"May reach", &NetworkView::reachable, Format::kReach},
                             {"Any address", &NetworkView::any_address},
                             {"Floating gateway", &NetworkView::floating_gateway},
                             {"VXLAN id", &NetworkView::vxid},
@@ -45,12 +45,10 @@ View NetworkRecord() {
 
 Result<json> NetworkRequest(const Arguments& given) {
   const bool is_mesh = !Has(given, "bridge");
-  if (!is_mesh && Text(given, "bridge").empty())
-    return Fail(Code::kInvalid, "--bridge is empty: specify a bridge, like br0");
-  json body = {{"provide_dhcp", is_mesh ? !Has(given, "no-dhcp") : Has(given, "dhcp")},
-               {"provide_nat", is_mesh ? !Has(given, "no-nat") : Has(given, "nat")}};
+  json body;
+  for (const std::string service : {"dhcp", "nat", "dns"})
+    body["provide_" + service] = is_mesh ? !Has(given, Negated(service)) : Has(given, service);
   if (!Has(given, "netblock")) body["netblock"] = "auto";
-  if (Has(given, "dns")) body["provide_dns"] = true;
   return body;
 }
 
@@ -68,7 +66,7 @@ Result<void> TellWaiting(ApiClient&, const Arguments& given, std::string& answer
   return {};
 }
 
-Verb DeleteVerb() {
+Verb NetworkDeleteVerb() {
   Verb verb =
       MakeVerb("delete", endpoints::kDeleteNetwork,
                "Delete a network. If it is in use, it is deleted when its last instance is.",
@@ -85,19 +83,19 @@ Result<void> CheckDns(ApiClient& client, const Arguments& given, json&) {
                 Text(given, "name"));
   }
   if (TRY(client.Call(endpoints::kGetNetwork, {Text(given, "network")})).provide_dns) return {};
-  return Fail(Code::kConflict,
-              "network {} does not provide DNS; to create one that does: sf network create --dns",
-              Text(given, "network"));
+  return Fail(
+      Code::kConflict,
+      "network {} does not provide DNS; to get it, create a private network without --no-dns",
+      Text(given, "network"));
 }
 
 std::vector<Verb> DnsVerbs() {
-  Verb set =
-      MakeVerb("set-dns", endpoints::kSetDnsRecord,
-               "Set a DNS record, in a network that was created with --dns.",
-               "set-dns front db.internal 10.0.0.9", Nothing(),
-               {kNetwork,
-                {"name", "a host name, with or without dots", &DnsRecordView::name},
-                {"address", "IPv4 address that the name resolves to", &DnsRecordView::value}});
+  Verb set = MakeVerb(
+      "set-dns", endpoints::kSetDnsRecord, "Set a DNS record, in a network that provides DNS.",
+      "set-dns front db.internal 10.0.0.9", Nothing(),
+      {kNetwork,
+       {"name", "a host name, with or without dots", &DnsRecordView::name},
+       {"address", "IPv4 address that the name resolves to", &DnsRecordView::value}});
   Verb remove = MakeVerb("delete-dns", endpoints::kDeleteDnsRecord, "Delete a DNS record.",
                          "delete-dns front db.internal", Nothing(),
                          {kNetwork, {"name", "name of the record", &DnsNameRequest::name}});
@@ -117,7 +115,8 @@ std::vector<Parameter> NetworkParameters() {
       {"--no-dhcp", "disable DHCP", {}, Type::kSwitch},
       {"--nat", "let instances reach the outside with NAT (default)", {}, Type::kSwitch},
       {"--no-nat", "disable NAT", {}, Type::kSwitch},
-      {"--dns", "provide DNS with the names of the instances", {}, Type::kSwitch},
+      {"--dns", "provide DNS with the names of the instances (default)", {}, Type::kSwitch},
+      {"--no-dns", "disable DNS, unless --reach needs it", {}, Type::kSwitch},
       {"--ipv6", "give instances a private IPv6 address, too", &NetworkCreate::ipv6, Type::kSwitch},
       {"--reach LIST", kReachHelp, &NetworkCreate::reach, Type::kReach},
       {"--isolated", "guests cannot reach each other; this cannot be changed later",
@@ -199,7 +198,7 @@ Noun NetworkNoun() {
                 {kNetwork}),
        MakeVerb("create", endpoints::kCreateNetwork, "Create a network.",
                 "create front 10.0.0.0/24", NetworkRecord(), NetworkParameters(), &NetworkRequest),
-       DeleteVerb(), ReachVerb(),
+       NetworkDeleteVerb(), ReachVerb(),
        MakeVerb("undelete", endpoints::kUndeleteNetwork,
                 "Cancel the pending deletion of a network.", "undelete front", Nothing(),
                 {kNetwork}),
@@ -208,10 +207,11 @@ Noun NetworkNoun() {
                        {ConfirmFlag(), NamespaceFlag()})),
        MakeVerb("instances", endpoints::kListNetworkInterfaces, "List the instances in a network.",
                 "instances front",
-                Table({{"INSTANCE", &InterfaceView::instance_uuid},
-                       {"ADDRESS", &InterfaceView::ipv4},
-                       {"FLOATING", &InterfaceView::floating},
-                       {"MAC", &InterfaceView::mac}}),
+                OnTerminal(&NetworkInstancesOnTerminal,
+                           Table({{"INSTANCE", &InterfaceView::instance_uuid},
+                                  {"ADDRESS", &InterfaceView::ipv4},
+                                  {"FLOATING", &InterfaceView::floating},
+                                  {"MAC", &InterfaceView::mac}})),
                 {kNetwork}),
        MakeVerb("addresses", endpoints::kListAddresses,
                 "List the addresses in a network, with the floating addresses that forward to it.",

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <ranges>
 #include <string>
 #include <thread>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "node/cli/output/exit_status.h"
 #include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/verbs/kept_disks.h"
+#include "node/cli/verbs/node_evacuation.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/endpoints/restore.h"
 #include "node/types/endpoints/service.h"
@@ -33,38 +36,20 @@ std::string CountAndName(std::vector<std::string> names, std::string_view noun) 
       fmt::format("{} {}{} ({})", count, noun, count == 1 ? "" : "s", fmt::join(names, ", ")));
 }
 
-/// The restore takes the newest snapshot, so it depends on the command before it. With `--keep`, a
-/// repeat takes a new one.
-std::string HowToMove(const InstanceView& instance) {
-  const bool is_off = instance.power_state == PowerState::kOff;
-  const std::string sf =
-      fmt::format("  sf --namespace {} instance", Printable(instance.name_space));
-  const std::string name = Printable(instance.name);
-  return (is_off ? "" : fmt::format("{} stop {} &&\n", sf, name)) +
-         fmt::format("{0} snapshot {1} node-drain --keep 1 &&\n{0} restore {1}{2}{3}\n", sf, name,
-                     is_off ? " --stopped" : "",
-                     instance.requested_placement ? " -p OTHER_NODE" : "");
-}
-
 /// Returns an empty text if nothing is left.
-std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
+std::string WhatIsLeft(const std::string& node, const NodeContentsView& left, bool has_moved) {
   const auto is_member = [](const InstanceView& one) { return one.group_uuid.has_value(); };
   std::string text;
   if (std::ranges::any_of(left.instances, is_member))
     text += "Group members will be replaced on other nodes, if those have capacity.\n";
-  const auto first = std::ranges::find_if_not(left.instances, is_member);
-  if (first != left.instances.end()) {
-    text += fmt::format(
-        "To remove {} permanently, first move each instance that is not in a group, for "
-        "example:\n{}",
-        node, HowToMove(*first));
-    const auto other = std::ranges::find_if(left.instances, [&](const InstanceView& one) {
-      return !is_member(one) &&
-             (one.power_state == PowerState::kOff) != (first->power_state == PowerState::kOff);
-    });
-    if (other != left.instances.end())
-      text += fmt::format("For an instance that is {}:\n{}", ToString(other->power_state),
-                          HowToMove(*other));
+  if (!std::ranges::all_of(left.instances, is_member)) {
+    text += has_moved ? "To let a pinned instance move, unpin it and repeat the drain:\n"
+                        "  sf instance set NAMESPACE/NAME -p any\n"
+                      : fmt::format(
+                            "To move the instances that are not in a group, with their "
+                            "disks:\n  sf node drain {0} --move\n"
+                            "If the machine is gone for good:\n  sf node recover {0}\n",
+                            node);
   }
   std::vector<std::string> files, unverified;
   for (const StrandedFileView& file : left.files)
@@ -101,6 +86,16 @@ std::string WhatIsDamaged(ApiClient& client, const std::string& node) {
       node);
 }
 
+/// Returns an empty text if the node keeps no disks for an undo.
+Result<std::string> NameKeptDisks(ApiClient& client, const std::string& node) {
+  std::vector<std::string> names;
+  for (const KeptDisksView& kept : TRY(ListKeptDisks(client, {}))) {
+    if (kept.node == node)
+      names.push_back(fmt::format("{}/{}/{}", kept.name_space, kept.instance_name, kept.name));
+  }
+  return names.empty() ? "" : CountAndName(names, "kept disk set");
+}
+
 /// Waits a little for verifications, because small files need only seconds.
 Result<NodeContentsView> SettledContents(ApiClient& client, const std::string& node) {
   constexpr int kMaxRequests = 40;
@@ -120,38 +115,72 @@ View DrainedInstances() {
                 {"POWER", &InstanceView::power_state}});
 }
 
-Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style) {
-  const std::string& node = Text(given, "node");
-  const std::string answer = TRY(client.CallForText(endpoints::kDrainNode, {node}, nullptr));
-  const std::string table = TRY(Present(client, DrainedInstances(), style, answer));
+/// Adds advice to the `table` of a drain.
+Result<Outcome> ReportDrain(ApiClient& client, const std::string& node, const std::string& table,
+                            bool has_moved, Style style) {
   const auto left = SettledContents(client, node);
   if (!left) {
     const std::string message = fmt::format("{} is drained, but what is left on it is unknown: {}",
                                             node, left.error().message);
     return Outcome{table, ReportError({left.error().code, message})};
   }
-  std::string advice = WhatIsLeft(node, *left);
+  std::string advice = WhatIsLeft(node, *left, has_moved);
   if (advice.empty()) advice = WhatIsDamaged(client, node);
   // Scripts get only the table on standard output.
   if (style.columns == 0 || style != Style::kPretty) {
     fmt::print(stderr, "{}", advice);
     return Outcome{table};
   }
-  if (!advice.empty()) return Outcome{left->instances.empty() ? advice : table + "\n" + advice};
-  return Outcome{fmt::format(
-      "Nothing in use is left on {}. To remove it, run on that node:\n"
-      "  sudo sf-node lost-found         # lists old disks, including those kept for an undo\n"
-      "  sudo sf-node clear-host --all\n",
-      node)};
+  const std::string shown = has_moved || !left->instances.empty() ? table + "\n" : "";
+  if (!advice.empty()) return Outcome{shown + advice};
+  std::string kept = TRY(NameKeptDisks(client, node));
+  if (!kept.empty())
+    kept =
+        fmt::format("Removing it ends the undo for {}; see sf instance snapshots --kept.\n", kept);
+  return Outcome{
+      shown +
+      fmt::format("Nothing in use is left on {0}. To use it again:\n"
+                  "  sf node undrain {0}\n"
+                  "To remove it for good, run on that node:\n"
+                  "  sudo sf-node lost-found         # lists the disks that belong to no instance\n"
+                  "  sudo sf-node clear-host --all\n{1}",
+                  node, kept)};
 }
 
-Result<void> NameRestorable(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
-  const auto left = client.Call(endpoints::kGetNodeContents, {Text(given, "node")});
-  if (!left || left->instances.empty()) return {};
+Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& node = Text(given, "node");
+  if (!Has(given, "move")) {
+    const std::string answer = TRY(client.CallForText(endpoints::kDrainNode, {node}, nullptr));
+    return ReportDrain(client, node, TRY(Present(client, DrainedInstances(), style, answer)),
+                       /*has_moved=*/false, style);
+  }
+  const auto moves = TRY(MoveInstancesOf(client, node, Has(given, "dry-run")));
+  const std::string table = RenderMoves(moves, style);
+  if (Has(given, "dry-run") || client.patience().count() == 0) return Outcome{table};
+  Outcome outcome = TRY(ReportDrain(client, node, table, /*has_moved=*/true, style));
+  const NodeContentsView left = TRY(client.Call(endpoints::kGetNodeContents, {node}));
+  const auto stays = [](const InstanceView& one) { return !one.group_uuid; };
+  if (outcome.status == 0 && std::ranges::any_of(left.instances, stays))
+    outcome.status = ReportError({Code::kConflict, "some instances stay on " + node});
+  return outcome;
+}
+
+Result<void> CheckDrainFlags(Verb& /*verb*/, const Arguments& given) {
+  return Has(given, "move") ? Result<void>() : CheckLacks(given, {"dry-run"}, "requires --move");
+}
+
+std::string CountAndNameInstances(const std::vector<InstanceView>& instances) {
+  const auto full_name = [](const InstanceView& one) { return one.name_space + "/" + one.name; };
+  return CountAndName(instances | std::views::transform(full_name) | std::ranges::to<std::vector>(),
+                      "instance");
+}
+
+void NameRestorable(ApiClient& client, const std::string& node,
+                    const std::vector<InstanceView>& instances) {
   const auto snapshots = client.Call(endpoints::kFindNamedSnapshots);
-  if (!snapshots) return {};
+  if (!snapshots) return;
   std::vector<std::string> names;
-  for (const InstanceView& instance : left->instances) {
+  for (const InstanceView& instance : instances) {
     const auto is_usable = [&](const NamedSnapshotView& one) {
       return one.current_instance_uuid == instance.uuid && one.state == SnapshotState::kCreated &&
              !one.error_message;
@@ -159,26 +188,45 @@ Result<void> NameRestorable(ApiClient& client, const Arguments& given, nlohmann:
     if (!instance.group_uuid && std::ranges::any_of(*snapshots, is_usable))
       names.push_back(instance.name_space + "/" + instance.name);
   }
-  if (names.empty()) return {};
+  if (names.empty()) return;
   Warn(
-      fmt::format("these instances have snapshots: {}. After the deletion, sf instance restore "
-                  "NAMESPACE/NAME restores each one, if another node has its snapshot",
-                  fmt::join(names, ", ")));
+      fmt::format("these instances have snapshots: {}. To restore them all, first run: sf node "
+                  "recover {}",
+                  fmt::join(names, ", "), node));
+}
+
+/// No disk is kept of these instances, because the node that would keep it is deleted.
+Result<void> CheckMayDeleteInstances(ApiClient& client, const Arguments& given,
+                                     nlohmann::json& /*body*/) {
+  const std::string& node = Text(given, "node");
+  const auto left = client.Call(endpoints::kGetNodeContents, {node});
+  // The deletion reports an unknown node, and goes on with the other names.
+  if (!left && left.error().code == Code::kNotFound) return {};
+  if (!left) return std::unexpected(left.error());
+  const std::vector<InstanceView>& instances = left->instances;
+  if (instances.empty()) return {};
+  if (!Has(given, "force")) {
+    return Fail(Code::kConflict,
+                "node {0} still has {1}; move them (sf node drain {0} --move), restore them (sf "
+                "node recover {0}), or pass --force to delete them with the node, which cannot be "
+                "undone",
+                node, CountAndNameInstances(instances));
+  }
+  NameRestorable(client, node, instances);
   return {};
 }
 
 Result<std::string> LossWithNode(ApiClient& client, const Target& target) {
   const std::string& node = Text(target.given, "node");
   const NodeContentsView left = TRY(client.Call(endpoints::kGetNodeContents, {node}));
-  std::vector<std::string> instances, files, losses;
-  instances.reserve(left.instances.size());
-  for (const InstanceView& one : left.instances)
-    instances.push_back(one.name_space + "/" + one.name);
+  std::vector<std::string> files, losses;
   for (const StrandedFileView& file : left.files) {
     if (file.last_copy) files.push_back(file.name);
   }
-  if (!instances.empty()) losses.push_back(CountAndName(instances, "instance"));
+  if (!left.instances.empty()) losses.push_back(CountAndNameInstances(left.instances));
   if (!files.empty()) losses.push_back("the last copy of " + CountAndName(files, "file"));
+  if (std::string kept = TRY(NameKeptDisks(client, node)); !kept.empty())
+    losses.push_back(std::move(kept));
   if (losses.empty()) return "";
   return fmt::format("This deletes {} with {}.", node, fmt::join(losses, " and "));
 }
@@ -202,20 +250,26 @@ Verb DrainNodeVerb() {
   Verb verb =
       MakeVerb("drain", endpoints::kDrainNode,
                "Stop placing instances on a node, copy its files to others, and show what is left.",
-               "drain n1", DrainedInstances(), {{"node", "its name"}});
-  verb.calls.push_back(endpoints::kGetNodeContents);
+               "drain n1", DrainedInstances(),
+               {{"node", "its name"},
+                {"--move",
+                 "move its instances to other nodes, with their disks; each restarts once",
+                 {},
+                 Type::kSwitch},
+                {"--dry-run", "with --move: only show where each would go", {}, Type::kSwitch}});
+  verb.calls.insert(verb.calls.end(), {endpoints::kEvacuateNode, endpoints::kGetNodeContents});
+  verb.adapt = &CheckDrainFlags;
   verb.run = &DrainNode;
-  return verb;
+  return Confirmed({.loss = &LossOfEach<&RestartsOfDrain>}, std::move(verb));
 }
 
 Verb DeleteNodeVerb() {
-  Verb verb = MakeVerb("delete", endpoints::kDeleteNode,
-                       "Delete a node that is permanently gone, with its instances.", "delete n3",
-                       Nothing(),
+  Verb verb = MakeVerb("delete", endpoints::kDeleteNode, "Delete a node that is permanently gone.",
+                       "delete n3", Nothing(),
                        {{"node", "its name"},
-                        {"--force", "even if it has the last replica of a file",
+                        {"--force", "even if it has instances, or the last replica of a file",
                          &NodeDeletion::force, Type::kSwitch}});
-  verb.prepare = &NameRestorable;
+  verb.prepare = &CheckMayDeleteInstances;
   verb.finish = &NameNextSteps;
   return Confirmed({.loss = &LossOfEach<&LossWithNode>}, std::move(verb));
 }

@@ -18,8 +18,19 @@ Result<json> PortRequest(const std::string& typed) {
   const Protocol protocol = TakeSuffix(ports);
   const std::size_t colon = std::min(ports.find(':'), ports.size());
   json request = {{"port", nullptr}};
-  request["port"] = TRY(WholeNumber("port", ports.substr(0, colon)));
-  if (colon < ports.size()) request["to"] = TRY(WholeNumber("port", ports.substr(colon + 1)));
+  if (ports.find('-', 1) != std::string::npos) {
+    const auto range = PortRange::Parse(ports);
+    if (!range) {
+      return Fail(
+          Code::kInvalid,
+          "invalid range '{:.40}': expected one like 60000-61000, whose ports keep their numbers",
+          typed);
+    }
+    request = {{"port", range->first}, {"last_port", range->last}};
+  } else {
+    request["port"] = TRY(WholeNumber("port", ports.substr(0, colon)));
+    if (colon < ports.size()) request["to"] = TRY(WholeNumber("port", ports.substr(colon + 1)));
+  }
   if (protocol != Protocol::kBoth) request["protocol"] = ToString(protocol);
   return request;
 }
@@ -40,8 +51,8 @@ Part PublicAddressesPart() {
 
 static View PublishedView() {
   return Record({{"Address", &PortView::address},
-                 {"Port", &PortView::port},
-                 {"Leads to port", &PortView::to},
+                 {"Port", &PortView::port, Format::kPorts},
+                 {"Leads to port", &PortView::to, Format::kPorts},
                  {"Protocol", &PortView::protocol, Format::kOptional},
                  {"Open to", &PortView::from, Format::kOptional}},
                 {PublicAddressesPart()});
@@ -72,8 +83,8 @@ Verb PublishVerb(const endpoints::Operation& publish, std::string_view help,
 std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
   const std::vector<Column> columns = {{"ADDRESS", &PortView::address},
-                                       {"PORT", &PortView::port},
-                                       {"TO", &PortView::to},
+                                       {"PORT", &PortView::port, Format::kPorts},
+                                       {"TO", &PortView::to, Format::kPorts},
                                        {"FROM", &PortView::from, Format::kOptional},
                                        {"ONLY", &PortView::protocol, Format::kOptional}};
   return {
@@ -81,21 +92,27 @@ std::vector<Verb> PortVerbs() {
                   "Publish a port of an instance, and print its address.", "publish web1 443:8443",
                   {instance,
                    {"port",
-                    "external port; 443:8443 if the instance uses another one; add /tcp or /udp to "
+                    "external port, or a range like 60000-61000; 443:8443 if the instance uses "
+                    "another port; add /tcp or /udp to "
                     "open only that protocol"},
                    {"--network", "network of the interface (default: the first with NAT)",
                     &InstancePortCreate::network}}),
-      MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
-               "unpublish web1 443", Nothing(),
-               {instance, {"port", "external port; add /tcp or /udp to close only that protocol"}},
-               &UnpublishRequestOf),
+      MakeVerb(
+          "unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
+          "unpublish web1 443", Nothing(),
+          {instance,
+           {"port", "external port or whole range; add /tcp or /udp to close only that protocol"},
+           {"--network", "close it only on this network (default: on all)",
+            &InstanceUnpublishRequest::network}},
+          &UnpublishRequestOf),
       MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.", "ports web1",
                Table(columns), {instance})};
 }
 
 Parameter OpenPortsFlag() {
   return {"--ports LIST",
-          "the ports to open at the floating address, like 22,443 or 53/udp, or all; a new address "
+          "the ports to open at the floating address, like 22,443, 53/udp or 60000-61000, or all; "
+          "a new address "
           "needs them"};
 }
 

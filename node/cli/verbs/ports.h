@@ -29,7 +29,7 @@ Result<nlohmann::json> NeededPorts(const Arguments& given);
 /// The body of `sf instance unpublish` and `sf group unpublish`.
 Result<nlohmann::json> UnpublishRequestOf(const Arguments& given);
 
-/// The request for a published port that was typed as "443", "443:8443" or "53/udp".
+/// The request for a published port that was typed as "443", "443:8443", "53/udp" or "100-200".
 Result<nlohmann::json> PortRequest(const std::string& typed);
 
 }  // namespace sf::cli

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/rebuild.h"
 
-#include <ctime>
-
-#include "node/base/number.h"
-#include "node/base/typed_value.h"
 #include "node/cli/args/confirmation.h"
 #include "node/cli/files/stored_images.h"
 #include "node/cli/verbs/instance_waits.h"
+#include "node/cli/verbs/kept_disks.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
 
@@ -15,6 +12,21 @@ namespace sf::cli {
 namespace {
 
 using nlohmann::json;
+
+/// The undo of a deletion needs no question, unless it would start older disks.
+Result<std::string> DescribeUndo(ApiClient& client, const std::string& instance,
+                                 const ChangeView& change) {
+  auto kept = TRY(KeptDisksOf(client, instance));
+  std::erase_if(kept, [](const KeptDisksView& one) { return one.name.starts_with(kAfterMove); });
+  if (kept.empty()) {  // A node of the previous release lists none.
+    return instance + " will revert to its previous disks and settings." +
+           FateOfPresentDisks(change);
+  }
+  const KeptDisksView& newest = kept.back();
+  if (change.verdict == ChangeVerdict::kCreate && newest.name.starts_with("deleted-")) return "";
+  return fmt::format("{} will revert to the disks {}, from {} ago, with their settings.{}",
+                     instance, newest.name, AgeInWords(newest.kept_at), FateOfPresentDisks(change));
+}
 
 /// The dry run refuses and warns before the question is asked.
 Result<std::string> LossOfRebuild(ApiClient& client, const Target& target) {
@@ -25,11 +37,12 @@ Result<std::string> LossOfRebuild(ApiClient& client, const Target& target) {
   trial[KeyOf(&InstanceRebuild::dry_run)] = true;
   const auto change = TRY(ParseAnswer<ChangeView>(
       TRY(client.CallForText(is_undo ? endpoints::kUndoRebuild : rebuild, {instance}, trial))));
-  return LossOfReplacement(
-      client, target.given, instance, change,
-      is_undo ? instance + " will revert to the disks and settings from before its last rebuild."
-              : fmt::format("All data on the disks of {} will be lost. To keep it: {}.", instance,
-                            WayToKeepData(instance)));
+  if (is_undo) return DescribeUndo(client, instance, change);
+  const bool resizes = Has(target.given, "cpus") || Has(target.given, "memory");
+  return fmt::format("All data on the disks of {0} will be lost. To keep it: {1}.{2}", instance,
+                     resizes ? "sf instance set " + instance
+                             : fmt::format("sf instance snapshot {} NAME", instance),
+                     FateOfPresentDisks(change));
 }
 
 Result<void> PrepareRebuild(ApiClient& client, const Arguments& /*given*/, json& body) {
@@ -37,54 +50,16 @@ Result<void> PrepareRebuild(ApiClient& client, const Arguments& /*given*/, json&
 }
 
 Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
-  const bool is_undo = Has(given, "undo");
-  if (!is_undo && !Has(given, "snapshot"))
-    return CheckLacks(given, {"disk-size", "placement"},
-                      "requires a snapshot: " + WayToKeepData(Text(given, "instance")));
+  if (!Has(given, "undo")) return {};
   if (Has(given, "image"))
-    return Fail(Code::kInvalid, "specify either an image or --{}, not both",
-                is_undo ? "undo" : "snapshot");
-  if (!is_undo) {
-    verb = *FindVerb(*FindNoun("instance"), "restore");
-    return {};
-  }
+    return Fail(Code::kInvalid, "specify either an image or --undo, not both");
   verb.calls = {endpoints::kUndoRebuild};
-  return CheckLacks(given, {"snapshot", "cpus", "memory", "disk-size", "placement"},
+  // sf instance restore --undo also comes here, with its flags.
+  return CheckLacks(given, {"cpus", "memory", "disk-size", "placement"},
                     "cannot be used with --undo, which restores the previous settings");
 }
 
 }  // namespace
-
-Result<void> AddDiskSize(const Arguments& given, json& body) {
-  if (Has(given, "disk-size"))
-    body[KeyOf(&InstanceRestore::disk_size_gb)] =
-        TRY(Size("disk-size", Text(given, "disk-size"), kGigabyte));
-  return {};
-}
-
-Result<std::string> LossOfReplacement(ApiClient& client, const Arguments& given,
-                                      const std::string& instance, const ChangeView& change,
-                                      std::string effect) {
-  const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
-  const bool has_other_undo = now.undo_until && !Has(given, "undo");
-  const bool replaces_disks = change.keeps_old_disks.has_value();
-  // Once it is built, which may be at any moment, its own disks become the undo.
-  const bool loses_undo = has_other_undo && (replaces_disks || IsUnderConstruction(now.state));
-  const bool is_final = replaces_disks && change.undo_s == 0;
-  if (!loses_undo && !is_final && !MayAsk(given)) return "";
-  if (is_final) {
-    effect += " This cannot be undone.";
-  } else if (replaces_disks) {
-    effect += fmt::format(" --undo can restore the current disks for up to {}.",
-                          AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
-  }
-  if (loses_undo) {
-    effect += " The disks from before the last rebuild will be permanently deleted.";
-  } else if (has_other_undo) {
-    effect += " --undo can still restore the last guest that started.";
-  }
-  return effect;
-}
 
 Verb RebuildVerb(View view) {
   Verb verb = MakeVerb(
@@ -97,21 +72,11 @@ Verb RebuildVerb(View view) {
         &InstanceRebuild::image},
        {"--cpus COUNT", "virtual CPUs", &InstanceRebuild::cpus, Type::kNumber},
        {"--memory SIZE", "in MB, or with a unit: 2G", &InstanceRebuild::memory, Type::kMegabytes},
-       Hidden<Parameter>({"--snapshot", "the same as sf instance restore INSTANCE SNAPSHOT"}),
-       Hidden<Parameter>({"--disk-size", "with --snapshot: a larger first disk"}),
-       Hidden<Parameter>({"-p,--placement NODE", "with --snapshot: the node to run on"}),
-       {"--undo",
-        "restore the disks and settings from before the last rebuild",
-        {},
-        Type::kSwitch}});
+       {"--undo", "the same as sf instance restore --undo", {}, Type::kSwitch},
+       PurgeFlag()});
   verb.adapt = &ChooseKindOfRebuild;
   verb.prepare = &PrepareRebuild;
-  return Confirmed({.loss = &LossOfEach<&LossOfRebuild>, .binds_scripts = true},
-                   Waiting<&AwaitCreation>(std::move(verb)));
-}
-
-std::string WayToKeepData(const std::string& instance) {
-  return fmt::format("sf instance snapshot {0} NAME, then sf instance restore {0} NAME", instance);
+  return Confirmed({.loss = &LossOfEach<&LossOfRebuild>}, Waiting<&AwaitCreation>(std::move(verb)));
 }
 
 }  // namespace sf::cli

@@ -6,14 +6,16 @@
 #include <map>
 #include <set>
 
+#include "node/base/number.h"
 #include "node/base/reference.h"
+#include "node/base/typed_value.h"
 #include "node/cli/args/confirmation.h"
 #include "node/cli/output/present.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/instance_waits.h"
+#include "node/cli/verbs/kept_disks.h"
 #include "node/cli/verbs/named_snapshots.h"
-#include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/snapshot_waits.h"
 #include "node/cli/verbs/tags.h"
 #include "node/types/endpoints/images.h"
@@ -115,10 +117,56 @@ Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& i
   return ParseAnswer<NamedSnapshotView>(text);
 }
 
+/// The disks from which an instance is restored or cloned: a snapshot, or kept disks.
+struct Source {
+  std::string uuid;
+  std::string instance_name;
+  bool replaces_instance = false;
+  std::string effect;  ///< what a restore does to an existing instance, after its name
+  std::optional<NamedSnapshotView> snapshot = {};
+};
+
+Source SourceOf(const KeptDisksView& kept) {
+  return {kept.uuid, kept.instance_name, kept.current_instance_uuid.has_value(),
+          fmt::format("will revert to the disks {}, with their settings.", kept.name)};
+}
+
+Source SourceOf(const NamedSnapshotView& snapshot) {
+  std::string effect =
+      fmt::format("will be restored to snapshot {}, taken {} ago. {}", snapshot.name,
+                  AgeInWords(snapshot.created_at),
+                  snapshot.has_run_since ? "The guest has run since then; its changes will be lost."
+                                         : "The guest has not run since then.");
+  if (snapshot.flushed == false) effect += fmt::format(" The snapshot {}.", kNotFlushed);
+  return {snapshot.artifact_uuid, snapshot.instance_name,
+          snapshot.current_instance_uuid.has_value(), effect, snapshot};
+}
+
+/// Without a name, it takes the newest snapshot, and only mentions kept disks.
+Result<Source> ChooseSource(ApiClient& client, const std::string& instance,
+                            const std::optional<std::string>& name) {
+  if (name) {
+    const auto kept = TRY(FindKeptDisks(client, instance, *name));
+    return kept ? SourceOf(*kept) : SourceOf(TRY(ChooseSnapshot(client, instance, name)));
+  }
+  auto newest = ChooseSnapshot(client, instance, name);
+  const std::string mention = MentionKeptDisks(client, instance);
+  if (!mention.empty() && newest) Hint(mention);
+  if (!mention.empty() && !newest && newest.error().code == Code::kNotFound)
+    newest.error().message +=
+        fmt::format("; to get its kept disks back: sf instance restore {} --undo", instance);
+  return SourceOf(TRY(std::move(newest)));
+}
+
+const endpoints::Operation& RestoreEndpointOf(const Source& source) {
+  if (source.snapshot) return endpoints::kRestoreSnapshot;
+  return endpoints::kRestoreKeptDisks;
+}
+
 Result<Outcome> StartFrom(ApiClient& client, const endpoints::Operation& endpoint,
-                          const NamedSnapshotView& snapshot, const json& body, Style style,
+                          const Source& source, const json& body, Style style,
                           const Tags& tags = {}) {
-  const std::string first = TRY(client.CallForText(endpoint, {snapshot.artifact_uuid}, body));
+  const std::string first = TRY(client.CallForText(endpoint, {source.uuid}, body));
   if (!tags.empty()) {
     const auto made = TRY(ParseAnswer<InstanceView>(first));
     if (const auto tagged = client.Call(endpoints::kChangeTags, {made.uuid}, {.add = tags});
@@ -127,50 +175,57 @@ Result<Outcome> StartFrom(ApiClient& client, const endpoints::Operation& endpoin
                   tagged.error().message);
   }
   std::string answer = first;
-  TRY(AwaitInstanceFrom(client, snapshot, answer));
+  TRY(source.snapshot ? AwaitInstanceFrom(client, *source.snapshot, answer)
+                      : Await<&AwaitCreation>(client, {}, answer));
   if (body.contains("password")) TRY(KeepPassword(first, answer));
   return Outcome{TRY(Present(client, InstanceVerb("restore").view, style, answer))};
 }
 
 /// The dry run refuses and warns before the question is asked.
-Result<std::string> LossOfRestore(ApiClient& client, const Arguments& given,
-                                  const NamedSnapshotView& snapshot, json body) {
-  if (!snapshot.current_instance_uuid || Has(given, "yes")) return "";
+Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const Source& source,
+                            json body) {
+  if (!source.replaces_instance || !MayAsk(given)) return {};
   body[KeyOf(&SnapshotRestore::dry_run)] = true;
   const auto change = TRY(ParseAnswer<ChangeView>(
-      TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, body))));
-  std::string effect =
-      fmt::format("{} will be restored to snapshot {}, taken {} ago. {}", Text(given, "instance"),
-                  snapshot.name, AgeInWords(snapshot.created_at),
-                  snapshot.has_run_since ? "The guest has run since then; its changes will be lost."
-                                         : "The guest has not run since then.");
-  if (snapshot.flushed == false) effect += fmt::format(" The snapshot {}.", kNotFlushed);
-  // The typed UUID may be that of a predecessor.
-  return LossOfReplacement(client, given, *snapshot.current_instance_uuid, change, effect);
+      TRY(client.CallForText(RestoreEndpointOf(source), {source.uuid}, body))));
+  if (change.verdict == ChangeVerdict::kCreate) return {};
+  return Confirm(
+      fmt::format("{} {}{}", Text(given, "instance"), source.effect, FateOfPresentDisks(change)));
 }
 
-Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, Style style) {
+Result<void> AddDiskSize(const Arguments& given, json& body) {
+  if (Has(given, "disk-size"))
+    body[KeyOf(&InstanceRestore::disk_size_gb)] =
+        TRY(Size("disk-size", Text(given, "disk-size"), kGigabyte));
+  return {};
+}
+
+Result<Outcome> Restore(ApiClient& client, const Arguments& given, Style style) {
   json body = TRY(BodyOf(InstanceVerb("restore"), given));
   TRY(AddDiskSize(given, body));
   std::optional<std::string> name;
-  for (const char* const key : {"name", "snapshot"}) {
-    if (Has(given, key)) name = Text(given, key);
+  if (Has(given, "name")) name = Text(given, "name");
+  const Source source = TRY(ChooseSource(client, Text(given, "instance"), name));
+  if (!source.snapshot) {
+    TRY(CheckLacks(
+        given, {"disk-size", "placement"},
+        "cannot be used with kept disks; restore them first, and then a snapshot of them"));
   }
-  const NamedSnapshotView snapshot = TRY(ChooseSnapshot(client, Text(given, "instance"), name));
   // If somebody else restores a deleted instance meanwhile, the node refuses to replace that.
-  body[KeyOf(&SnapshotRestore::replace)] = snapshot.current_instance_uuid.has_value();
-  TRY(ConfirmLoss(given, TRY(LossOfRestore(client, given, snapshot, body))));
-  auto restored = StartFrom(client, endpoints::kRestoreSnapshot, snapshot, body, style);
+  body[KeyOf(&SnapshotRestore::replace)] = source.replaces_instance;
+  TRY(ConfirmRestore(client, given, source, body));
+  auto restored = StartFrom(client, RestoreEndpointOf(source), source, body, style);
   if (!restored && restored.error().reason == Reason::kMustReplace)
-    restored.error().message = "another request has just restored " + snapshot.instance_name;
+    restored.error().message = "another request has just restored " + source.instance_name;
   return restored;
 }
 
 Result<void> ChooseKindOfRestore(Verb& verb, const Arguments& given) {
-  if (Has(given, "name"))
-    TRY(CheckLacks(given, {"snapshot", "undo"}, "cannot be used with a snapshot name"));
+  if (Has(given, "name")) TRY(CheckLacks(given, {"undo"}, "cannot be used with a snapshot name"));
   if (!Has(given, "undo")) return {};
-  TRY(CheckLacks(given, {"as", "stopped"}, "cannot be used with --undo"));
+  TRY(CheckLacks(given, {"as", "stopped"},
+                 "cannot be used with --undo; name the disks instead, as sf instance snapshots "
+                 "--kept lists them"));
   verb = InstanceVerb("rebuild");
   return verb.adapt(verb, given);
 }
@@ -185,10 +240,17 @@ Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Sty
   if (!Has(given, "password")) body.erase("password");
   const std::string& source = Text(given, "snapshot");
   const std::size_t slash = source.rfind('/');
-  const NamedSnapshotView snapshot =
-      TRY(ChooseSnapshot(client, source.substr(0, slash), source.substr(slash + 1)));
+  const std::string owner = source.substr(0, source.find('/'));
+  if (owner.size() < slash && Has(given, "namespace") && Text(given, "namespace") != owner) {
+    return Fail(Code::kInvalid,
+                "a clone stays in the namespace of its snapshot, {}; to copy the disks to {}, run "
+                "sf image download {} DIRECTORY/, and create an instance from the files",
+                owner, Text(given, "namespace"), source);
+  }
+  const Source disks = TRY(ChooseSource(client, source.substr(0, slash), source.substr(slash + 1)));
   if (!body.contains("ssh_key")) TRY(AddOwnKey(body));
-  return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style, tags);
+  return StartFrom(client, disks.snapshot ? endpoints::kCloneSnapshot : endpoints::kCloneKeptDisks,
+                   disks, body, style, tags);
 }
 
 Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
@@ -222,11 +284,10 @@ Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
 Verb RestoreVerb(View view) {
   Verb verb = MakeVerb(
       "restore", endpoints::kRestoreSnapshot,
-      "Restore an instance from a snapshot, even if the instance was deleted.",
+      "Restore an instance from a snapshot or from kept disks, even if the instance was deleted.",
       "restore web1 before", std::move(view),
       {{"instance", "its name or UUID"},
-       {"[name]", "snapshot name (default: the newest)"},
-       Hidden<Parameter>({"--snapshot", "the same as the argument NAME"}),
+       {"[name]", "name of a snapshot or of kept disks (default: the newest snapshot)"},
        {"--cpus COUNT", "virtual CPUs", &SnapshotRestore::cpus, Type::kNumber},
        {"--memory SIZE", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb,
         Type::kMegabytes},
@@ -234,16 +295,19 @@ Verb RestoreVerb(View view) {
        {"-p,--placement NODE", "the node to run on", &SnapshotRestore::placed_on},
        {"--stopped", "leave the instance powered off", &SnapshotRestore::stopped, Type::kSwitch},
        {"--as NAME", "a new name for a deleted instance", &SnapshotRestore::name},
-       {"--undo", "undo the last restore or rebuild", {}, Type::kSwitch},
+       {"--undo", "undo the last deletion, rebuild or restore", {}, Type::kSwitch},
+       PurgeFlag(),
        YesFlag()});
-  verb.run = &RestoreFromSnapshot;
+  verb.calls.insert(verb.calls.end(), {endpoints::kRestoreKeptDisks, endpoints::kUndoRebuild});
+  verb.run = &Restore;
   verb.adapt = &ChooseKindOfRestore;
   return verb;
 }
 
 Verb WithCloning(Verb create) {
   create.parameters.push_back(
-      {"--snapshot", "INSTANCE/SNAPSHOT: create a clone with the snapshot's disks and settings"});
+      {"--snapshot",
+       "INSTANCE/SNAPSHOT: create a clone of a snapshot or of kept disks, with their settings"});
   create.parameters.push_back(
       {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"});
   create.adapt = &ChooseKindOfCreation;

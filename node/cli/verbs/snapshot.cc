@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/snapshot.h"
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
 #include <optional>
@@ -8,7 +9,6 @@
 #include "node/cli/args/confirmation.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
-#include "node/cli/verbs/disk_snapshots.h"
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/snapshot_schedule.h"
 #include "node/cli/verbs/snapshot_series.h"
@@ -16,15 +16,13 @@
 #include "node/types/endpoints/restore.h"
 #include "node/types/error.h"
 #include "node/types/series_name.h"
+#include "node/types/time_of_day.h"
 
 namespace sf::cli {
 namespace {
 
 std::optional<std::string> TypedName(const Arguments& given) {
-  for (const char* const key : {"name", "snapshot"}) {
-    if (Has(given, key)) return Text(given, key);
-  }
-  return std::nullopt;
+  return Has(given, "snapshot") ? std::optional(Text(given, "snapshot")) : std::nullopt;
 }
 
 /// Waits while another snapshot is in progress, such as a scheduled one. A name that is made of the
@@ -66,7 +64,20 @@ Result<std::int64_t> ReadKeep(const ApiClient& client, const Arguments& given,
 
 Result<void> DeleteExpired(ApiClient& client, const NamedSnapshotView& taken,
                            const std::string& series, std::int64_t keep) {
-  const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));
+  std::vector<NamedSnapshotView> all;
+  Progress progress;
+  // Until the new one has its replicas, the loss of one node would leave too few.
+  TRY(WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));
+    const auto newest = std::ranges::find(all, taken.name, &NamedSnapshotView::name);
+    if (ExpiredInSeries(all, series, taken.name, keep).empty() || newest->is_replicated)
+      return true;
+    progress.Show("snapshot " + taken.name, "waiting for its replica");
+    if (waited < client.patience()) return false;
+    Hint(fmt::format("keeping one more, because {} still lacks a replica", taken.name));
+    ++keep;
+    return true;
+  }));
   for (const std::string& name : ExpiredInSeries(all, series, taken.name, keep)) {
     const auto deleted = client.Call(endpoints::kDeleteNamedSnapshot, {taken.instance_uuid, name});
     if (!deleted && deleted.error().code != Code::kNotFound)
@@ -88,37 +99,36 @@ Result<Outcome> TakeSnapshot(ApiClient& client, const Arguments& given, Style st
   return Outcome{TRY(RenderNamedSnapshots("[" + answer + "]", style))};
 }
 
+/// Adds this machine's present offset from UTC to a time that has none.
+Result<std::string> ReadTimeOfDay(const std::string& typed) {
+  TimeOfDay at;
+  if (typed == kAnyTime || FromText(typed, at)) return typed;
+  if (!FromText(typed + "Z", at))
+    return Fail(Code::kInvalid, "--at must be a time such as 02:30 or 02:30+01:00, or any");
+  const std::time_t now = std::time(nullptr);
+  std::tm local{};
+  localtime_r(&now, &local);
+  at.utc_offset = std::chrono::minutes(local.tm_gmtoff / 60);
+  return ToString(at);
+}
+
 Result<Outcome> Schedule(ApiClient& client, const Arguments& given, Style style) {
   SnapshotScheduleRequest request{.every_s = TRY(LifetimeOrNever("--every", Text(given, "every"))),
                                   .name = TypedName(given)};
   if (Has(given, "keep")) request.keep = TRY(WholeNumber("--keep", Text(given, "keep")));
+  if (Has(given, "at")) request.at = TRY(ReadTimeOfDay(Text(given, "at")));
   return ScheduleSnapshots(client, Text(given, "instance"), request, style);
 }
 
-Result<Outcome> SaveAsLabel(ApiClient& client, const Arguments& given, Style style) {
-  return SaveDiskAsImage(client, given, Text(given, "label"), style);
-}
-
 Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
-  if (Has(given, "snapshot"))
-    TRY(CheckLacks(given, {"name"}, "cannot be used with a snapshot name argument"));
-  if (Has(given, "label")) {
-    if (TypedName(given))
-      return Fail(Code::kInvalid,
-                  "--label cannot be used with a snapshot name, because it makes an image");
-    verb.run = &SaveAsLabel;
-    verb.confirmation = {.loss = &LossOfEach<&LossOfOldestUnnamed>, .binds_scripts = true};
-    return CheckLacks(given, {"all", "keep", "every"},
-                      "cannot be used with --label, which makes an image of one disk");
-  }
   if (Has(given, "every")) {
     verb.run = &Schedule;
-  } else if (!TypedName(given)) {
-    TRY(CheckLacks(given, {"keep"},
-                   "requires a snapshot name: sf instance snapshot INSTANCE NAME --keep N"));
+    return {};
   }
-  return CheckLacks(given, {"device", "thin", "delete-snapshot-after-label"},
-                    "requires --label, because a snapshot has all disks; see sf image save");
+  TRY(CheckLacks(given, {"at"}, "requires --every, such as --every 1d"));
+  if (Has(given, "snapshot")) return {};
+  return CheckLacks(given, {"keep"},
+                    "requires a snapshot name: sf instance snapshot INSTANCE NAME --keep N");
 }
 
 }  // namespace
@@ -131,26 +141,14 @@ Verb SnapshotVerb() {
       {{"instance", "its name or UUID"},
        {"[snapshot]", "snapshot name (default: the time)"},
        {"--every TIME", "take one now, and then at this period: 1h, 1d, or never"},
+       {"--at HH:MM", "with --every 1d or 7d: the time of day, in your time zone; or any"},
        {"--keep",
         "append the time to the name, and keep only this many of the series (default with --every: "
         "7)",
         {},
         Type::kNumber},
        Hidden<Parameter>(
-           {"-l,--label", "instead, save one disk as an image, as sf image save does"}),
-       Hidden<Parameter>(
-           {"-d,--device", "with --label: that disk, such as vdc (default: the first)"}),
-       Hidden<Parameter>({"--thin",
-                          "with --label: store only the differences from the disk's image",
-                          {},
-                          Type::kSwitch}),
-       Hidden<Parameter>({"--name", "the same as the argument SNAPSHOT"}),
-       Hidden<Parameter>(
            {"-a,--all", "include all disks, which is the default", {}, Type::kSwitch}),
-       Hidden<Parameter>({"--delete-snapshot-after-label",
-                          "with --label: keep only the image, which is the default",
-                          {},
-                          Type::kSwitch}),
        Hidden(YesFlag())});
   verb.calls.push_back(endpoints::kScheduleSnapshots);
   verb.adapt = &ChooseKindOfSnapshot;

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "node/cli/output/progress.h"
 #include "node/cli/verbs/instance_waits.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/restore.h"
 
@@ -45,6 +47,27 @@ Result<void> CheckIsNotStuck(const InstanceView& instance) {
               *instance.error_message);
 }
 
+/// Ends the wait for a copy of the disks of `instance` if that makes no progress.
+class CopyWatchdog {
+ public:
+  CopyWatchdog(ApiClient& client, std::string instance, std::int64_t bytes)
+      : client_(client), instance_(std::move(instance)), stall_(bytes) {}
+
+  Result<void> Check(Elapsed waited, const ByteProgress& copied) {
+    TRY(stall_.Check(waited, copied.bytes, copied.total_bytes));
+    if (waited < next_detail_ || stall_.IsMoving(waited)) return {};
+    next_detail_ = waited + kDetailPeriod;
+    const auto instance = client_.Call(endpoints::kGetInstance, {instance_});
+    return instance ? CheckIsNotStuck(*instance) : Result<void>();
+  }
+
+ private:
+  ApiClient& client_;
+  const std::string instance_;
+  StallTimer stall_;
+  Elapsed next_detail_ = 1min;
+};
+
 ByteProgress TransferOf(ApiClient& client, const NamedSnapshotView& snapshot) {
   auto query = In<NamedSnapshotQuery>(snapshot.name_space);
   query.instance = snapshot.instance_uuid;
@@ -62,8 +85,7 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, std::string& answer) {
   std::vector<NamedSnapshotView> all = {asked};
   std::string list = "[" + answer + "]";
   Progress progress;
-  StallTimer stall(asked.copied_bytes);
-  Elapsed next_detail = 1min;
+  CopyWatchdog watchdog(client, asked.instance_uuid, asked.copied_bytes);
   const auto is_taken = [&](Elapsed waited) -> Result<bool> {
     const auto now = std::ranges::find(all, asked.artifact_uuid, &NamedSnapshotView::artifact_uuid);
     if (now == all.end()) return Fail(Code::kNotFound, "snapshot {} not found", asked.name);
@@ -75,18 +97,31 @@ Result<void> AwaitNamedSnapshot(ApiClient& client, std::string& answer) {
           JsonText(nlohmann::json::parse(list).at(static_cast<std::size_t>(now - all.begin())));
       return true;
     }
-    TRY(stall.Check(waited, now->copied_bytes, now->total_bytes));
-    if (waited >= next_detail && !stall.IsMoving(waited)) {
-      next_detail = waited + kDetailPeriod;
-      const auto instance = client.Call(endpoints::kGetInstance, {asked.instance_uuid});
-      if (instance) TRY(CheckIsNotStuck(*instance));
-    }
-    progress.Show("snapshot " + now->name, "copying", {now->copied_bytes, now->total_bytes});
+    const ByteProgress copied{now->copied_bytes, now->total_bytes};
+    TRY(watchdog.Check(waited, copied));
+    progress.Show("snapshot " + now->name, "copying", copied);
     return false;
   };
   // The name of the instance may end before the snapshot is done.
   return Watch(client, endpoints::kListNamedSnapshots, {asked.instance_uuid}, all, is_taken, &list,
                client::kMaxRestart);
+}
+
+Result<void> AwaitImageSave(ApiClient& client, const ImageSaveView& save) {
+  std::vector<ImageSaveView> unfinished = {save};
+  Progress progress;
+  CopyWatchdog watchdog(client, save.instance_uuid, save.progress.bytes);
+  const auto is_saved = [&](Elapsed waited) -> Result<bool> {
+    const auto now = std::ranges::find(unfinished, save.blob_uuid, &ImageSaveView::blob_uuid);
+    if (now == unfinished.end()) return true;
+    if (now->error_message)
+      return Fail(Code::kConflict, "cannot save {}: {}", save.device, *now->error_message);
+    TRY(watchdog.Check(waited, now->progress));
+    progress.Show("disk " + save.device, "copying", now->progress);
+    return false;
+  };
+  return Watch(client, endpoints::kListImageSaves, {save.instance_uuid}, unfinished, is_saved,
+               /*text=*/nullptr, client::kMaxRestart);
 }
 
 Result<void> AwaitInstanceFrom(ApiClient& client, const NamedSnapshotView& snapshot,

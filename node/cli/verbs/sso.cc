@@ -45,19 +45,20 @@ Result<nlohmann::json> RequireClient(const Arguments& given) {
 }
 
 Verb SetProviderVerb() {
-  return ShowingProvider(
-      MakeVerb("set", endpoints::kSetSso,
-               "Set the OpenID Connect provider, and print the redirect URLs to register there.",
-               "set https://id.example.edu/realms/uni --client-id sf --client-secret -", Nothing(),
-               {{"issuer", "the provider's https:// URL", &SsoRequest::issuer},
-                {"--client-id ID", "the cluster's ID at the provider", &SsoRequest::client_id},
-                {"--client-secret SECRET", "its secret, or - to read it from standard input",
-                 &SsoRequest::client_secret, Type::kSecret},
-                {"--email-claim NAME",
-                 "claim with the address, which users must be unable to edit; '' for email, if the "
-                 "provider has verified it (default: that, or unchanged for the same issuer)",
-                 &SsoRequest::email_claim}},
-               &RequireClient));
+  return ShowingProvider(MakeVerb(
+      "set", endpoints::kSetSso,
+      "Set the OpenID Connect provider, and print the redirect URLs to register there.",
+      "set https://id.example.edu/realms/uni --client-id sf --client-secret -", Nothing(),
+      {{"issuer", "the provider's https:// URL", &SsoRequest::issuer},
+       {"--client-id ID", "the cluster's ID at the provider", &SsoRequest::client_id},
+       {"--client-secret SECRET", "its secret, or - to read it from standard input",
+        &SsoRequest::client_secret, Type::kSecret},
+       MayBeEmpty(
+           {"--email-claim NAME",
+            "claim with the address, which users must be unable to edit; '' for email, if the "
+            "provider has verified it (default: that, or unchanged for the same issuer)",
+            &SsoRequest::email_claim})},
+      &RequireClient));
 }
 
 Result<Outcome> RemoveUser(ApiClient& client, const Arguments& given, Style style) {

@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "node/base/json_text.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/cli/args/moment.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
@@ -95,6 +97,7 @@ std::string DescribeProblems(const std::vector<ProblemView>& problems, std::stri
     for (const std::string& cause : problem.causes)
       text += fmt::format("{} {}\n", mark, Printable(cause));
     if (!problem.remedy.empty()) text += fmt::format("  {}\n", Printable(problem.remedy));
+    text += fmt::format("  See docs/reference.md#{}\n", Printable(Lowered(problem.name)));
   }
   return text;
 }
@@ -131,8 +134,10 @@ Result<std::int64_t> ReadTime(const std::string& flag, const std::string& text) 
           text));
     return moment->seconds;
   }
+  // So many digits are a mistyped date.
+  const bool is_like_date = text.size() >= kDigitsOfDate && ToNumber<std::int64_t>(text);
   const auto seconds = Seconds(flag, text);
-  if (seconds) return std::max<std::int64_t>(std::time(nullptr) - *seconds, 0);
+  if (seconds && !is_like_date) return std::max<std::int64_t>(std::time(nullptr) - *seconds, 0);
   return Fail(Code::kInvalid,
               "invalid {} '{}': expected a duration like 2h or 7d, or a date like 2026-03-01 "
               "14:00 or 2026-03-01T13:00Z",
@@ -208,6 +213,8 @@ Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style styl
   if (Has(given, "type")) request.event_type = Text(given, "type");
   if (Has(given, "by")) request.by = Text(given, "by");
   if (Has(given, "until")) request.until = TRY(ReadTime("--until", Text(given, "until")));
+  // The limit is exclusive, and events of the present second have already happened.
+  if (request.until && Lowered(Trimmed(Text(given, "until"))) == "now") ++*request.until;
   const std::int64_t since =
       Has(given, "since") ? TRY(ReadTime("--since", Text(given, "since"))) : 0;
   if (since > 0) request.since = since;
@@ -242,9 +249,11 @@ Verb EventsCommand() {
       "events web1 --since 2h", Nothing(),
       {{"[name]", "only objects with this name or UUID, including deleted ones"},
        {"--since TIME",
-        "1h30m, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
+        "1h30m, now, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
        {"--until TIME", "only events before this time, written as for --since"},
-       {"--by WHO", "only events caused by this NAMESPACE, NAMESPACE/KEY or email address"},
+       {"--by WHO",
+        "only events caused by this NAMESPACE, KEY, NAMESPACE/KEY or email address, or by any "
+        "other entry of the column BY, such as timer"},
        {"-f,--follow", "keep printing new events; with --json, one per line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
        {"-l,--limit COUNT", "maximum number of events (default: 50, or all with --since)"},

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "node/base/number.h"
+#include "node/cli/args/secret_file.h"
 #include "node/cli/output/boot_verdict.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/program.h"
@@ -18,8 +19,6 @@
 
 namespace sf::cli {
 namespace {
-
-using nlohmann::json;
 
 const Parameter kInstance = {"instance", "its name or UUID"};
 
@@ -108,17 +107,23 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style sty
 }
 
 Result<Outcome> Screen(ApiClient& client, const Arguments& given, Style) {
-  json unused;
-  TRY(FindViewer(client, given, unused));
+  constexpr const char* kViewer = "remote-viewer";
   const std::string& instance = Text(given, "instance");
+  if (FindProgram(kViewer).empty()) {
+    return Fail(Code::kInternal,
+                "{} is not installed (Debian package: virt-viewer); to use a viewer on another "
+                "machine, get its connection file with `sf instance vdiconsolefile {}`",
+                kViewer, instance);
+  }
   // Fails here if there is no screen, and not later in the viewer's window.
   TRY(client.Call(endpoints::kCreateTicket, {instance}, {.to = "screen"}));
   const auto port = TRY(LocalPort::Listen(client, instance, "screen", 0));
-  TRY(OpenViewer(client, given,
-                 fmt::format("[virt-viewer]\ntype=vnc\nhost=127.0.0.1\nport={}\ntitle={}\n"
-                             "delete-this-file=1\n",
-                             port->port(), instance)));
-  return Outcome{};
+  const std::string connection = fmt::format(
+      "[virt-viewer]\ntype=vnc\nhost=127.0.0.1\nport={}\ntitle={}\ndelete-this-file=1\n",
+      port->port(), instance);
+  const SecretFile file = TRY(SecretFile::Make(connection, ".vv"));
+  if (TRY(RunProgram({kViewer, file.path()})) == 0) return Outcome{};
+  return Fail(Code::kInternal, "{} exited with an error", kViewer);
 }
 
 Verb StreamVerb(std::string_view name, std::string_view help, std::string_view example,

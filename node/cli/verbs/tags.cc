@@ -28,9 +28,19 @@ Result<Tags> NewTagsIn(const Arguments& given, std::string_view key) {
   return tags;
 }
 
+Tags TagsInUse(ApiClient& client) {
+  Tags tags;
+  const auto query = In<InstanceQuery>(client.name_space());
+  for (const InstanceView& one :
+       client.Call(endpoints::kListInstances, {}, query).value_or(std::vector<InstanceView>()))
+    tags.append_range(TagsOf(one.metadata));
+  return tags;
+}
+
 std::vector<Verb> TagVerbs() {
-  const std::vector<Parameter> parameters = {{"instance", "its name or UUID"},
-                                             {"tags", "one or more tags", {}, Type::kMany}};
+  // An older release may have stored an empty tag.
+  const std::vector<Parameter> parameters = {
+      {"instance", "its name or UUID"}, MayBeEmpty({"tags", "one or more tags", {}, Type::kMany})};
   return {
       MakeVerb("tag", endpoints::kChangeTags, "Add tags to an instance, and print all its tags.",
                "tag web1 staging", Lines(), parameters, &AdditionOf),

@@ -15,4 +15,7 @@ Result<Tags> NewTagsIn(const Arguments& given, std::string_view key);
 /// Returns the verbs tag and untag.
 std::vector<Verb> TagVerbs();
 
+/// Returns the tags of the namespace's instances, for completion; none after an error.
+Tags TagsInUse(ApiClient& client);
+
 }  // namespace sf::cli

@@ -192,13 +192,6 @@ std::vector<SavedInstance> FindInstances(SavedTables& tables,
   return instances;
 }
 
-Result<std::time_t> TimeOfBackup(const BackupHead& head) {
-  std::tm parts = {};
-  if (::strptime(head.taken_at.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr)
-    return Fail(Code::kCorrupt, "the backup is corrupt: missing timestamp");
-  return ::timegm(&parts);
-}
-
 }  // namespace
 
 Result<BackupContents> ReadContents(const std::filesystem::path& backup) {

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <system_error>
@@ -147,8 +146,7 @@ std::vector<SavedFile> BackupFolder::Files() const {
 
 BackupCatalog BackupFolder::ReadCatalog() const {
   BackupCatalog catalog;
-  for (const fs::path& path : ListFolder(root_)) {
-    if (path.extension() != ".backup") continue;
+  for (const auto& [path, head] : ListBackups(root_)) {
     if (auto contents = ReadContents(path)) {
       catalog.backups.push_back(*std::move(contents));
     } else {
@@ -156,7 +154,6 @@ BackupCatalog BackupFolder::ReadCatalog() const {
       catalog.is_whole = false;
     }
   }
-  std::ranges::stable_sort(catalog.backups, std::greater(), &BackupContents::taken_at);
   return catalog;
 }
 
@@ -171,33 +168,29 @@ bool BackupFolder::HasBackupSince(std::time_t time) const {
 }
 
 Result<fs::path> BackupFolder::NewestBackup() const {
-  fs::path newest;
-  std::string newest_time;
+  const std::vector<ListedBackup> backups = ListBackups(root_);
   std::set<std::string> clusters;
-  for (const fs::path& path : ListFolder(root_)) {
-    if (path.extension() != ".backup") continue;
-    const BackupStream file = TRY(OpenBackup(path));
-    const auto head = BackupReader(file.get()).Begin();
+  for (const auto& [path, head] : backups) {
     if (!head) {
       return Fail(Code::kCorrupt,
                   "{}: {}. Specify a different backup file instead of the directory", path.string(),
                   head.error().message);
     }
     clusters.insert(head->cluster_id);
-    if (head->taken_at < newest_time) continue;
-    newest = path;
-    newest_time = head->taken_at;
   }
-  // A wrong clock has dated it, or is this machine's. Only the operator knows which.
-  if (newest_time > fmt::format("{:%FT%T}Z", fmt::gmtime(std::time(nullptr) + kClockTolerance))) {
+  if (clusters.size() != 1) {
+    return Fail(Code::kNotFound, "{} contains {}: specify a backup file", root_.string(),
+                clusters.empty() ? "no *.backup files" : "backups of several clusters");
+  }
+  const auto& [newest, head] = backups.front();
+  // A newer one from another directory or an older release would rank below it.
+  if (TRY(TimeOfBackup(*head)) > std::time(nullptr) + kClockTolerance) {
     return Fail(Code::kConflict,
                 "{} is dated in the future, so another backup may be newer: check the clock, or "
                 "specify a backup file instead of the directory",
                 newest.string());
   }
-  if (clusters.size() == 1) return newest;
-  return Fail(Code::kNotFound, "{} contains {}: specify a backup file", root_.string(),
-              clusters.empty() ? "no *.backup files" : "backups of several clusters");
+  return newest;
 }
 
 OptionTexts BackupFolder::Options(const std::string& cluster_id) const {

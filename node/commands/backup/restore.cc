@@ -11,6 +11,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/commands/backup/revoked_access.h"
 #include "node/commands/database/own_database.h"
+#include "node/commands/notify.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
@@ -22,6 +23,7 @@ namespace {
 
 constexpr int kFirstSchemaWithDeadlines = 20;
 constexpr int kFirstSchemaWithGroups = 21;
+constexpr int kFirstSchemaWithRestarts = 71;
 
 /// A database that was empty lacks the rows about itself, without which no machine can join. This
 /// node's files have their content.
@@ -89,8 +91,8 @@ Result<void> RestoreDatabase(const Config& config, const RestoreFlags& flags) {
   if (IsOwnDatabase(config)) TRY(RepublishDatabase(config, *store));
   if (head.schema >= kFirstSchemaWithDeadlines) TRY(store::DistrustDeadlines(store->database));
   if (head.schema >= kFirstSchemaWithGroups) TRY(store->groups.DistrustMembers());
-  if (!TRY(store->cluster.GetOrEmpty(store::kNotifications)).empty())
-    fmt::print("Notifications are on. If this is a drill, first run here: sf-node notify --off\n");
+  if (head.schema >= kFirstSchemaWithRestarts) TRY(store->restarts.AbandonAll());
+  TRY(WarnOfNotificationsInDrill(*store));
   fmt::print("Restored cluster {} as of {} (schema version {}). Start its nodes.\n",
              head.cluster_id, head.taken_at, head.schema);
   return {};

@@ -20,9 +20,12 @@
 #include "node/commands/backup/node_files.h"
 #include "node/commands/backup/revoked_access.h"
 #include "node/commands/backup/schedule.h"
+#include "node/commands/notify.h"
 #include "node/commands/systemd_unit.h"
+#include "node/commands/user_settings.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
+#include "node/notify/channels.h"
 #include "node/store/revival.h"
 #include "node/store/schema.h"
 #include "node/store/store.h"
@@ -100,6 +103,18 @@ Result<void> RecordRevivedFiles(const Config& config, store::Store& store) {
   return store.blobs.RecordHeld(store.self, [&]() -> Result<store::HeldFiles> { return held; });
 }
 
+/// A drill must not feed the monitor of the real cluster.
+Result<void> PauseHeartbeat(store::Store& store) {
+  auto targets = notify::DecodeTargets(TRY(store.cluster.GetOrEmpty(store::kNotifications)));
+  if (targets.heartbeat.empty()) return {};
+  targets.paused_heartbeat = std::exchange(targets.heartbeat, "");
+  TRY(store.cluster.Set(store::kNotifications, EncodeTargets(targets)));
+  fmt::print(
+      "The heartbeat is paused. Unless this is a drill, run: sudo sf-node notify --heartbeat "
+      "resume\n");
+  return {};
+}
+
 }  // namespace
 
 Result<Revival> PlanRevival(const Invocation& invocation, const std::filesystem::path& backup) {
@@ -157,20 +172,20 @@ Result<std::size_t> Revive(const Config& config, const Revival& revival) {
   const auto store = OpenStore(config);
   TRY(store::Migrate(store->database));
   const std::size_t without_disks = TRY(store::ForgetMachines(*store));
+  TRY(RevokeMachineKeys(*store, TRY(KeysOfDeletedMachines(*store))));
   TRY(RecordRevivedFiles(config, *store));
   TRY(FetchSecrets(config, *store));
   fmt::print("Restored cluster {} as of {}.\n", revival.head.cluster_id, revival.head.taken_at);
   if (without_disks > 0) {
     fmt::print(
-        "Instances that have lost their disks: {}. For each: sf instance restore NAME SNAPSHOT\n",
+        "Instances that have lost their disks: {}. For each old node: sf node recover NODE\n",
         without_disks);
   }
   fmt::print(
-      "The keys on the old machines still work. If anyone else can access them, run this before "
-      "any machine joins: sudo sf-node rotate-secrets --authority\n");
-  fmt::print(
-      "Notifications are not restored, so that a drill cannot ping the production heartbeat "
-      "URL.\n");
+      "The certificate authority is the same as on the old machines. If anyone else can access "
+      "them, run: sudo sf-node rotate-secrets --authority\n");
+  TRY(PauseHeartbeat(*store));
+  TRY(WarnOfNotificationsInDrill(*store));
   WarnOfOrphanedSchedule(config);
   TRY(RemoveAll(RevivalMark(config)));
   return revival.files.size() - restored;

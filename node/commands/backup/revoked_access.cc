@@ -12,6 +12,8 @@
 
 #include "node/cluster/backup.h"
 #include "node/cluster/cluster_secrets.h"
+#include "node/commands/backup/closed_ports.h"
+#include "node/daemon/settings.h"
 #include "node/store/cache/picture_file.h"
 
 namespace sf {
@@ -36,28 +38,34 @@ class AccessFilter {
       : cache_(store::RecallPicture(config.storage_path)),
         cluster_id_(ClusterOfCache(config, cache_)),
         cached_at_(fmt::format("{:%Y-%m-%dT%H:%M:%SZ}",
-                               fmt::gmtime(static_cast<std::time_t>(cache_.as_of)))) {}
+                               fmt::gmtime(static_cast<std::time_t>(cache_.as_of)))),
+        closed_ports_(cache_) {}
 
   bool Keeps(const BackupHead& head, json& part) {
     if (part.is_object()) table_ = part;
     if (part.is_object() || !HasNewerCache(head)) return true;
-    const json& name = table_.at("table");
+    BackupRow row(table_, part);
+    closed_ports_.Narrow(row, head.schema);
     // The provider may have been replaced or turned off since.
-    if (name == "cluster" && ValueIn(part, "name") == "sso")
-      SetValue(part, "value", cache_.cluster.sso);
-    if (name == "namespace_keys" || name == "lesser_keys") return KeepsKey(part);
-    return name != "namespace_trust" || KeepsTrust(part);
+    if (row.IsOf("cluster") && row.Get("name") == "sso") row.Set("value", cache_.cluster.sso);
+    if (row.IsOf("namespace_keys") || row.IsOf("lesser_keys")) return KeepsKey(row);
+    return !row.IsOf("namespace_trust") || KeepsTrust(row);
   }
+
+  const ClosedPorts& closed_ports() const { return closed_ports_; }
 
   void Report(const BackupHead& head) const {
     if (!HasNewerCache(head)) {
       fmt::print(stderr,
-                 "Warning: any key or trust that was removed after the backup is valid again, "
-                 "because this machine has no newer records of the cluster.\n");
+                 "Warning: any key or trust that was removed after the backup is valid again, and "
+                 "any port that was closed is open again, because this machine has no newer "
+                 "records of the cluster.\n");
       return;
     }
-    fmt::print("Compared the keys and trusts with this node's cache of {}.\n", cached_at_);
+    fmt::print("Compared the keys, trusts and ports with this node's cache of {}.\n", cached_at_);
     for (const std::string& line : left_out_) fmt::print("Left out {}.\n", line);
+    for (const std::string& line : closed_ports_.narrowed())
+      fmt::print("Narrowed the {}, as was done after the backup.\n", line);
     for (const NamespaceId& name : lost_a_key_) {
       if (has_usable_key_.contains(name)) continue;
       fmt::print(
@@ -73,45 +81,27 @@ class AccessFilter {
     return cluster_id_ == head.cluster_id && cached_at_ >= head.taken_at;
   }
 
-  /// Returns null if the present table lacks `column`.
-  json* CellOf(json& row, const char* column) const {
-    const json& columns = table_.at("columns");
-    for (std::size_t i = 0; i < columns.size(); ++i) {
-      if (columns[i] == column) return &row[i];
-    }
-    return nullptr;
-  }
-
-  std::string ValueIn(json& row, const char* column) const {
-    const json* const cell = CellOf(row, column);
-    return cell != nullptr && cell->is_string() ? cell->get<std::string>() : "";
-  }
-
-  void SetValue(json& row, const char* column, const std::string& value) const {
-    if (json* const cell = CellOf(row, column)) *cell = value;
-  }
-
   // The successor of a replaced key is not added: the namespace may have another owner by now.
-  bool KeepsKey(json& row) {
-    const NamespaceId owner(ValueIn(row, "namespace"));
-    const std::string name = ValueIn(row, "name");
+  bool KeepsKey(BackupRow row) {
+    const NamespaceId owner(row.Get("namespace"));
+    const std::string name = row.Get("name");
     const NamespaceKey* const key = cache_.FindKey(owner, name);
-    if (key == nullptr || key->nonce != ValueIn(row, "nonce")) {
+    if (key == nullptr || key->nonce != row.Get("nonce")) {
       left_out_.push_back(fmt::format("key {} of namespace {}, which was {} after the backup", name,
                                       owner, key == nullptr ? "deleted" : "replaced"));
       lost_a_key_.insert(owner);
       return false;
     }
-    SetValue(row, "hash", key->hash);  // A person's first login may have linked her key since.
+    row.Set("hash", key->hash);  // A person's first login may have linked her key since.
     has_key_.insert(owner);
     if (!key->read_only && (key->expires_at == 0 || key->expires_at > std::time(nullptr)))
       has_usable_key_.insert(owner);
     return true;
   }
 
-  bool KeepsTrust(json& row) {
-    const NamespaceId owner(ValueIn(row, "namespace"));
-    const NamespaceId trusted(ValueIn(row, "trusted"));
+  bool KeepsTrust(BackupRow row) {
+    const NamespaceId owner(row.Get("namespace"));
+    const NamespaceId trusted(row.Get("trusted"));
     const auto trusting = cache_.trusted_by.find(trusted);
     if (trusting != cache_.trusted_by.end() && trusting->second.contains(owner)) return true;
     left_out_.push_back(fmt::format(
@@ -122,6 +112,7 @@ class AccessFilter {
   const store::Picture cache_;
   const std::string cluster_id_;
   const std::string cached_at_;
+  ClosedPorts closed_ports_;
   json table_;  ///< the name and the columns of the present table
   std::vector<std::string> left_out_;
   std::set<NamespaceId> lost_a_key_, has_key_, has_usable_key_;
@@ -136,6 +127,7 @@ Result<BackupHead> RestoreWithoutRevokedAccess(const Config& config, const std::
       TRY(RestoreBackup(config, source, replace, [&filter](const BackupHead& of, json& part) {
         return filter.Keeps(of, part);
       }));
+  TRY(filter.closed_ports().FreeAddresses(OpenStore(config)->database));
   filter.Report(head);
   return head;
 }

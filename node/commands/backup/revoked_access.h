@@ -10,8 +10,8 @@
 namespace sf {
 
 /// Calls RestoreBackup(), but leaves out the keys and trusts that this machine's cached rows lack,
-/// and prints each. If the cache is not of that cluster, or is older than the backup, it restores
-/// them all, and warns.
+/// closes what they have closed, and prints each. If the cache is not of that cluster, or is older
+/// than the backup, it restores them all, and warns.
 Result<BackupHead> RestoreWithoutRevokedAccess(const Config& config, const std::string& source,
                                                bool replace);
 

@@ -27,7 +27,8 @@
 #include "node/commands/backup/retention.h"
 #include "node/commands/backup/space_maker.h"
 #include "node/daemon/settings.h"
-#include "node/store/expiry_pause.h"
+#include "node/reconcile/expiry_guard.h"
+#include "node/store/images/deleted_blobs.h"
 #include "node/store/store.h"
 
 namespace sf {
@@ -50,6 +51,11 @@ class FileSaver {
       : config_(config), store_(store), folder_(folder), damaged_(std::move(damaged)) {}
 
   void SaveAll(const std::vector<NeededFile>& files, SpaceMaker& space) {
+    std::vector<BlobId> lacking;
+    for (const NeededFile& file : files) {
+      if (Lacks(folder_.Find(file.blob))) lacking.push_back(file.blob.uuid);
+    }
+    const store::BackupHold hold(store_.database, lacking);
     std::vector<Result<void>> results(files.size());
     std::atomic<std::size_t> next = 0;
     std::vector<std::jthread> threads(kFilesAtOnce);
@@ -75,9 +81,13 @@ class FileSaver {
   bool retry_may_help() const { return retry_may_help_; }
 
  private:
+  bool Lacks(const std::optional<SavedFile>& saved) const {
+    return !saved || damaged_.contains(saved->path);
+  }
+
   Result<void> Save(const NeededFile& file) {
     const auto saved = folder_.Find(file.blob);
-    if (saved && !damaged_.contains(saved->path)) return {};
+    if (!Lacks(saved)) return {};
     // Its owner may have deleted it since the run began.
     if (const auto rows = store_.blobs.List({.uuid = file.blob.uuid}); rows && rows->empty())
       return {};
@@ -227,7 +237,8 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   if (request.verify == VerifyScope::kAll)
     fmt::print("Files verified: {} ({} damaged).\n", folder.Files().size(), damaged.size());
 
-  const bool may_expire = request.keep_days && TRY(store::MayExpire(store.database));
+  const bool may_expire =
+      request.keep_days && TRY(reconcile::ExpiryGuard::CheckOnce(store.database, store.self));
   if (request.keep_days && !may_expire)
     fmt::print("No backup expires in this run, because a clock may be wrong.\n");
   SpaceMaker space(folder, damaged, may_expire ? request.keep_days : std::nullopt);

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -15,6 +16,7 @@
 #include "node/base/test_point.h"
 #include "node/base/text.h"
 #include "node/commands/backup/folder.h"
+#include "node/commands/backup/offsite.h"
 #include "node/commands/backup/save.h"
 #include "node/commands/backup/watchdog.h"
 #include "node/commands/systemd_unit.h"
@@ -48,34 +50,55 @@ Result<void> CheckTimerHasSameOptions(const Invocation& invocation) {
               kDefaultConfigFile);
 }
 
-/// `setting` is the schedule as the database has it.
-Result<void> SaveBySchedule(const Config& config, store::Store& store,
-                            const BackupSchedule& schedule, const std::string& setting,
-                            VerifyScope scope) {
-  const auto outcome = SaveCluster(
+/// Records a result of `schedule`, unless the operator has replaced it meanwhile.
+Result<void> RecordResult(store::Store& store, const BackupSchedule& schedule,
+                          const std::function<void(BackupSchedule&)>& change) {
+  const std::string before = TRY(store.cluster.GetOrEmpty(store::kBackupSchedule));
+  auto stored = store::DecodeBackupSchedule(before);
+  if (!stored || stored->node != schedule.node || stored->directory != schedule.directory)
+    return {};
+  change(*stored);
+  auto done = store.cluster.Replace(store::kBackupSchedule, before, EncodeBackupSchedule(*stored));
+  return !done && done.error().code == Code::kConflict ? Result<void>() : done;
+}
+
+Result<SaveOutcome> SaveBySchedule(const Config& config, store::Store& store,
+                                   const BackupSchedule& schedule, VerifyScope scope) {
+  auto outcome = SaveCluster(
       config, store,
       {.directory = schedule.directory, .verify = scope, .keep_days = schedule.keep_days});
-  BackupSchedule done = schedule;
-  if (outcome) {
-    done.saved_at = outcome->taken_at;
-    done.has_damage = !outcome->earlier_backups;
-  } else if (outcome.error().code == Code::kCorrupt ||
-             !KnownDamage(BackupFolder(schedule.directory)).empty()) {
-    done.has_damage = true;
-  }
-  if (const auto disk = compute::ReadDiskSpace(schedule.directory))
-    done.is_nearly_full = disk->free_bytes < disk->total_bytes / 10;
-  auto recorded =
-      store.cluster.Replace(store::kBackupSchedule, setting, EncodeBackupSchedule(done));
-  if (!outcome) return std::unexpected(outcome.error());
-  // The operator may have changed the schedule meanwhile.
-  if (!recorded && recorded.error().code != Code::kConflict) return recorded;
-  return outcome->earlier_backups;
+  const auto recorded = RecordResult(store, schedule, [&](BackupSchedule& done) {
+    if (outcome) {
+      done.saved_at = outcome->taken_at;
+      done.has_damage = !outcome->earlier_backups;
+      // From now on, a script that never ends or never succeeds is late.
+      if (done.offsite_at == 0 && HasOffsiteScript()) done.offsite_at = outcome->taken_at;
+    } else if (outcome.error().code == Code::kCorrupt ||
+               !KnownDamage(BackupFolder(schedule.directory)).empty()) {
+      done.has_damage = true;
+    }
+    if (const auto disk = compute::ReadDiskSpace(schedule.directory))
+      done.is_nearly_full = disk->free_bytes < disk->total_bytes / 10;
+  });
+  if (outcome) TRY(recorded);
+  return outcome;
+}
+
+/// A script that has disappeared counts as failed, so that the copies cannot end unnoticed.
+Result<void> CopyOffsite(store::Store& store, const BackupSchedule& schedule,
+                         std::time_t taken_at) {
+  if (schedule.offsite_at == 0 && !HasOffsiteScript()) return {};
+  const Result<void> copied = RunOffsiteScript(schedule.directory);
+  const Result<void> recorded = RecordResult(store, schedule, [&](BackupSchedule& done) {
+    done.offsite_failed = !copied;
+    if (copied) done.offsite_at = taken_at;
+  });
+  return copied ? recorded : copied;
 }
 
 Result<void> TryScheduledBackup(const Config& config) {
   // The timer starts no other run until this one has ended.
-  const std::jthread watchdog = ExitWhenStalled(kStallPeriod / TestSpeedup());
+  std::jthread watchdog = ExitWhenStalled(kStallPeriod / TestSpeedup());
   const auto store = OpenStore(config);
   const auto setting = store->cluster.Get(store::kBackupSchedule);
   if (!setting && setting.error().code == Code::kNotFound)
@@ -94,7 +117,10 @@ Result<void> TryScheduledBackup(const Config& config) {
                 "again with {}",
                 schedule->directory, CommandToEnable(*schedule));
   }
-  return SaveBySchedule(config, *store, *schedule, *setting, VerifyScope::kNextShare);
+  const SaveOutcome saved = TRY(SaveBySchedule(config, *store, *schedule, VerifyScope::kNextShare));
+  watchdog.request_stop();  // It cannot see the script's progress, which has its own deadline.
+  TRY(CopyOffsite(*store, *schedule, saved.taken_at));
+  return saved.earlier_backups;
 }
 
 }  // namespace
@@ -107,6 +133,8 @@ Result<void> EnableDailyBackup(const Invocation& invocation, const std::filesyst
   const auto store = OpenStore(config);
   const auto before =
       store::DecodeBackupSchedule(TRY(store->cluster.GetOrEmpty(store::kBackupSchedule)));
+  const bool had_offsite = before && before->offsite_at != 0;
+  const bool keeps_offsite = had_offsite && HasOffsiteScript();
   std::error_code unknown;
   const BackupSchedule schedule{
       .node = config.node_name,
@@ -114,13 +142,14 @@ Result<void> EnableDailyBackup(const Invocation& invocation, const std::filesyst
       .keep_days = keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
       // Only a successful run ends a problem.
       .enabled_at = before ? before->LastGoodTime() : std::time(nullptr),
-      .has_damage = before && before->has_damage};
+      .has_damage = before && before->has_damage,
+      .offsite_at = keeps_offsite ? before->offsite_at : 0,
+      .offsite_failed = keeps_offsite && before->offsite_failed};
   // An unusable directory must not replace a schedule that works.
   const std::string cluster_id = TRY(store->cluster.Get("id"));
   TRY(BackupFolder(schedule.directory).Begin(config, cluster_id));
   TRY(ChangeUnit(kBackupTimer, UnitAction::kStart));
-  const std::string setting = EncodeBackupSchedule(schedule);
-  TRY(store->cluster.Set(store::kBackupSchedule, setting));
+  TRY(store->cluster.Set(store::kBackupSchedule, EncodeBackupSchedule(schedule)));
   fmt::print(
       "This node will back up the cluster nightly and keep backups for {} days. To disable: sudo "
       "sf-node backup --off\n",
@@ -128,8 +157,10 @@ Result<void> EnableDailyBackup(const Invocation& invocation, const std::filesyst
   if (before && (before->node != schedule.node || before->directory != schedule.directory))
     fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
                before->node);
-  return SaveBySchedule(config, *store, schedule, setting,
-                        verify_all ? VerifyScope::kAll : VerifyScope::kNextShare);
+  if (had_offsite && !keeps_offsite)
+    fmt::print("The off-site copies end, because this node has no {}.\n", kOffsiteScript);
+  const VerifyScope scope = verify_all ? VerifyScope::kAll : VerifyScope::kNextShare;
+  return TRY(SaveBySchedule(config, *store, schedule, scope)).earlier_backups;
 }
 
 Result<void> RunScheduledBackup(const Config& config) {
@@ -143,7 +174,7 @@ Result<void> RunScheduledBackup(const Config& config) {
 }
 
 Result<void> DisableDailyBackup(const Config& config) {
-  TRY(OpenStore(config)->cluster.Set(store::kBackupSchedule, ""));
+  TRY(OpenStore(config)->cluster.Set(store::kBackupSchedule, store::kDeclined));
   // A timer that stays on, as on another node, does nothing without the schedule.
   if (CheckCanChangeServices()) TRY(StopBackupTimer());
   fmt::print("Disabled the daily backup. Existing backups are kept.\n");

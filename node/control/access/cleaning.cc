@@ -50,7 +50,8 @@ Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequ
   return name;
 }
 
-Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name) {
+Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name,
+                                                    OldDisks disks) {
   // Groups go first, because they would replace their members.
   for (const Group& group : TRY(context.store.groups.List({.name_space = name}))) {
     const auto members = context.store.groups.Delete(group.uuid);
@@ -60,7 +61,7 @@ Result<std::vector<std::string>> DeleteAllInstances(Context& context, const Name
   std::vector<std::string> deleted;
   std::set<NodeId> concerned;
   for (const Instance& instance : TRY(context.store.instances.List({.name_space = name}))) {
-    const auto done = context.store.instances.RequestDelete(instance.uuid);
+    const auto done = context.store.instances.RequestDelete(instance.uuid, disks);
     if (!done && done.error().code != Code::kNotFound) return std::unexpected(done.error());
     deleted.push_back(instance.uuid.value);
     concerned.insert(instance.node);
@@ -109,8 +110,8 @@ Result<void> DeleteNamespace(Context& context, const Caller& caller, const Names
 
 Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
                                  const CleanRequest& request) {
-  const NamespaceId name =
-      TRY(ConfirmedNamespace(caller, request, "groups, instances, networks, images and snapshots"));
+  const NamespaceId name = TRY(ConfirmedNamespace(
+      caller, request, "groups, instances, kept disks, networks, images and snapshots"));
   if (request.with_namespace) TRY(CheckMayDeleteNamespace(context, caller, name));
   std::vector<NamespaceId> family = TRY(ChildrenToClean(context, name, request));
   // The parent comes last, because it cannot be deleted before its children.
@@ -121,7 +122,8 @@ Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
   }
   CleanView cleaned;
   for (const NamespaceId& one : family) {
-    Append(cleaned.instances, TRY(DeleteAllInstances(context, one)));
+    Append(cleaned.instances, TRY(DeleteAllInstances(context, one, OldDisks::kPurge)));
+    TRY(context.store.kept_disks.EraseAll(one));
     Append(cleaned.networks, TRY(DeleteAllNetworks(context, caller, one, /*wait=*/true)).deleted);
     Append(cleaned.artifacts, TRY(DeleteAllArtifacts(context, one)));
     TRY(context.store.lab_deadlines.RemoveAll(one));

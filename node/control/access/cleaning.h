@@ -23,7 +23,8 @@ Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequ
                                        std::string_view what);
 
 /// Also deletes the groups. Returns the UUIDs of the instances.
-Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name);
+Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name,
+                                                    OldDisks disks);
 
 /// With `wait`, a network in use is deleted with its last interface. Networks that the caller may
 /// not change stay.
@@ -37,7 +38,8 @@ Result<std::vector<std::string>> DeleteAllArtifacts(Context& context, const Name
 /// 400.
 Result<void> DeleteNamespace(Context& context, const Caller& caller, const NamespaceId& name);
 
-/// Deletes all objects of a namespace. It deletes none if the caller may not do all that is asked.
+/// Deletes all objects of a namespace, and erases its kept disks. It deletes none if the caller may
+/// not do all that is asked.
 Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
                                  const CleanRequest& request);
 

@@ -8,6 +8,7 @@
 
 #include "node/base/line_end.h"
 #include "node/base/uuid.h"
+#include "node/model/person.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -21,6 +22,9 @@ constexpr std::size_t kKeyNonceBytes = 16;
 // and still acceptable for scripts, which log in for every command.
 constexpr unsigned long long kHashPasses = 2;
 constexpr std::size_t kHashMemory = std::size_t{4} << 20;
+
+// Expired keys stay until somebody deletes them, and each would cost a hash.
+constexpr std::size_t kMaxExpiredKeysCompared = 20;
 
 std::int64_t EpochNow() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -56,6 +60,47 @@ Result<NamespaceKey> MakeKey(std::string name, const std::string& secret) {
 
 NamespaceKey KeyWithHash(std::string name, std::string hash) {
   return {std::move(name), std::move(hash), RandomHex(kKeyNonceBytes)};
+}
+
+// Ignores a line end after `secret`, which comes from a file. Older releases have stored keys with
+// a line end, and those stay valid.
+bool HasSecret(const NamespaceKey& key, const std::string& secret) {
+  const auto is_hash_of = [&key](const std::string& text) {
+    return crypto_pwhash_str_verify(key.hash.c_str(), text.data(), text.size()) == 0;
+  };
+  const std::string line = WithoutLineEnd(secret);
+  return is_hash_of(line) || (line != secret && is_hash_of(secret));
+}
+
+std::vector<NamespaceKey> KeysWithSecret(std::vector<NamespaceKey> keys, const std::string& secret,
+                                         std::set<std::string>& misses) {
+  const std::int64_t now = EpochNow();
+  std::ranges::stable_sort(keys, std::ranges::greater(), &NamespaceKey::expires_at);
+  std::size_t expired = 0;
+  std::vector<NamespaceKey> found;
+  for (NamespaceKey& key : keys) {
+    if (IsPerson(key.name)) continue;
+    const bool has_expired = key.expires_at != 0 && key.expires_at <= now;
+    if (has_expired && ++expired > kMaxExpiredKeysCompared) continue;
+    if (!misses.contains(key.hash) && HasSecret(key, secret)) {
+      found.push_back(std::move(key));
+    } else {
+      misses.insert(key.hash);
+    }
+  }
+  return found;
+}
+
+Result<void> CheckSecretIsUnused(const store::NamespaceStore& namespaces,
+                                 const NamespaceId& name_space, const std::string& key_name,
+                                 const std::string& secret, std::set<std::string>& misses) {
+  std::vector<NamespaceKey> others = TRY(namespaces.Keys(name_space));
+  std::erase_if(others, [&](const NamespaceKey& key) { return key.name == key_name; });
+  if (KeysWithSecret(std::move(others), secret, misses).empty()) return {};
+  return InField("key", Fail(Code::kConflict,
+                             "another key of {} has the same secret, so a login could not tell "
+                             "them apart; choose another secret",
+                             name_space));
 }
 
 Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space) {
@@ -117,7 +162,13 @@ Result<NamespaceKey> WithRights(const Request& request, const Namespace& space, 
 Result<NamespaceKey> AddKey(Context& context, const Request& request, const Namespace& space,
                             const KeyCreate& wanted) {
   NamespaceKey key = TRY(AdmitKey(request, space, wanted));
-  TRY(StoreKey(context, request.caller, space, key, wanted.replace));
+  // The first check computes the hashes without a lock. The second sees keys that came meanwhile.
+  std::set<std::string> misses;
+  TRY(CheckSecretIsUnused(context.store.namespaces, space.name, key.name, wanted.key, misses));
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    TRY(StoreKey(within, request.caller, space, key, wanted.replace));
+    return CheckSecretIsUnused(within.store.namespaces, space.name, key.name, wanted.key, misses);
+  }));
   return key;
 }
 

@@ -68,7 +68,10 @@ Result<bool> MakeNamespace(Context& context, const Caller& caller, const Namespa
                            const std::optional<NamespaceKey>& key) {
   const auto made = Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     store::NamespaceStore& namespaces = within.store.namespaces;
-    if (wanted.parent.empty()) return namespaces.Create(wanted.name, key, caller.AsGrantor());
+    if (wanted.parent.empty()) {
+      TRY(namespaces.Create(wanted.name, key, caller.AsGrantor()));
+      return namespaces.SetHasDefaultQuota(wanted.name, true);
+    }
     TRY(namespaces.CreateChild(wanted.name, wanted.parent));
     return key ? namespaces.PutKey(wanted.name, *key, caller.AsGrantor()) : Result<void>();
   });
@@ -86,7 +89,7 @@ Result<Limits> WithChanges(Limits amounts, const nlohmann::json& changes) {
   const nlohmann::json checked = ToApi(TRY(ReadRequest<AmountsRequest>(changes)));
   for (const auto& [resource, most] : checked.items()) {
     if (changes.contains(resource)) amounts.erase(resource);
-    if (!most.is_null()) amounts[resource] = most.template get<std::int64_t>();
+    if (most.is_number()) amounts[resource] = most.template get<std::int64_t>();
   }
   return amounts;
 }
@@ -99,13 +102,25 @@ Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespac
   };
   if (!caller.IsAdmin() && devices_in(limits) != devices_in(space.limits))
     return Fail(Code::kForbidden, "only the system namespace may set a limit for devices");
-  return context.store.namespaces.SetLimits(space.name, limits);
+  store::NamespaceStore& namespaces = context.store.namespaces;
+  if (changes.contains("disk")) TRY(namespaces.SetHasDefaultQuota(space.name, false));
+  const auto nested = TRY(ReadRequest<LimitsRequest>(changes)).nested_virtualization;
+  if (nested && *nested != space.nested_virtualization) {
+    if (!caller.IsAdmin())
+      return Fail(Code::kForbidden, "only the system namespace may set nested_virtualization");
+    TRY(namespaces.SetNestedVirtualization(space.name, *nested));
+  }
+  if (nested && limits == space.limits && !changes.contains("disk")) return {};
+  return namespaces.SetLimits(space.name, limits);
 }
 
 /// Sets the quota of a new namespace, and warns of the limits of 0 that a child keeps.
 Result<void> SetFirstLimits(Context& context, const Request& request, const Namespace& space,
                             const std::optional<LimitsRequest>& wanted) {
-  const nlohmann::json given = ToApi(wanted.value_or(LimitsRequest()), Spelling::kShortest);
+  nlohmann::json given = ToApi(wanted.value_or(LimitsRequest()), Spelling::kShortest);
+  // Only the body tells null, which removes the default quota, from an absent field.
+  if (wanted && space.parent.empty() && request.body.at("limits").contains("disk") && !wanted->disk)
+    given["disk"] = nullptr;
   if (wanted) TRY(ChangeLimits(context, request.caller, space, given));
   std::vector<std::string> missing;
   for (const auto& [resource, most] : space.limits) {
@@ -189,6 +204,7 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
       context, store::Finish::kCommit, [&](Context& within) -> Result<InvitationView> {
         const Namespace space = TRY(NamespaceToInviteTo(within, request, name, wanted));
         InvitationView view{.name_space = space.name.value, .reach = ReachView(space.reach)};
+        view.default_disk_quota = TRY(within.store.namespaces.DefaultDiskQuota(space.name));
         NamespaceKey key;
         if (wanted.email) {
           key = TRY(AdmitPerson(within, request, space, *wanted.email, wanted));

@@ -47,6 +47,12 @@ Result<void> SetSsoProvider(Context& context, const Request& request, const SsoP
   TRY(context.store.people.SetProvider(provider));
   WakeAll(context);
   if (provider.issuer.empty()) return {};
+  if (provider.NeedsEmailClaim()) {
+    request.warnings.push_back(
+        fmt::format("first logins will be refused, because Gitea and Forgejo call every address "
+                    "verified; {}",
+                    kSeeProviders));
+  }
   std::size_t locked_out = 0;
   const auto rows = context.rows.Read().picture;
   for (const auto& [name_space, keys] : rows->keys) {
@@ -67,6 +73,10 @@ Result<NamespaceKey> AdmitPerson(Context& context, const Request& request, const
   TRY(CheckMayChangeKeys(request.caller, space));
   const auto name = ReadEmail(email);
   if (!name) return InField("email", std::unexpected(name.error()));
+  // ReadEmail() accepts these, so that a stored one can still be removed.
+  if (name->starts_with('.') || name->ends_with('.') || name->contains("..") ||
+      name->contains(".@") || name->contains("@."))
+    return WrongField("email", "{} has a misplaced dot", *name);
   const SsoProvider provider = TRY(context.store.people.Provider());
   TRY(CheckIsSet(provider));
   const std::string link = KnownLink(provider, TRY(context.store.people.LockMemberships(*name)));
@@ -83,6 +93,12 @@ Result<Memberships> ClaimInvitations(Context& context, const SsoProvider& provid
   for (const auto& [name_space, keys] : rows.picture->keys) {
     const auto key = std::ranges::find(keys, email, &NamespaceKey::name);
     if (key != keys.end()) memberships.push_back({name_space, *key});
+  }
+  if (provider.NeedsEmailClaim() && std::ranges::all_of(memberships, is_foreign)) {
+    return Fail(Code::kUnauthorized,
+                "{} may be unverified, because Gitea and Forgejo call every address verified "
+                "(email_verified); an administrator must name a claim: {}",
+                email, kSeeProviders);
   }
   // A person who has logged in before needs no database.
   if (rows.stale ? std::ranges::all_of(memberships, is_foreign)

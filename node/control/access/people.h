@@ -21,7 +21,8 @@ Result<NamespaceKey> AdmitPerson(Context& context, const Request& request, const
                                  const std::string& email, const KeyRights& wanted);
 
 /// Returns the keys of the account `subject`, which has proved that it has the address `email`.
-/// It links new invitations to that account. kForbidden says why there are no keys.
+/// It links new invitations to that account. kForbidden says why there are no keys, and
+/// kUnauthorized that the provider's proof is too weak for a first login.
 Result<std::vector<store::Membership>> ClaimInvitations(Context& context,
                                                         const SsoProvider& provider,
                                                         const std::string& email,

@@ -19,13 +19,13 @@ using nlohmann::json;
 
 /// Returns the parts of a request that a member itself does not show, because its owner may change
 /// them.
-json HiddenPartsOf(const Instance& parsed, const json& request) {
+json HiddenPartsOf(const WantedInstance& parsed, const json& request) {
   json floats = json::array();
   for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
   return json::array({floats, LifetimeOf(parsed), request.value(kRevision, json())});
 }
 
-std::vector<Artifact> ImagesFetchedBefore(Context& context, const Instance& member) {
+std::vector<Artifact> ImagesFetchedBefore(Context& context, const WantedInstance& member) {
   const NamespaceId& owner = member.spec.name_space;
   std::vector<Artifact> images;
   for (const InstanceDisk& disk : member.disks) {
@@ -45,24 +45,24 @@ std::unexpected<Error> InMember(const json& body, Error error) {
   return std::unexpected(std::move(error));
 }
 
-Result<Instance> ParseMember(const Group& group, const json& request) {
+Result<WantedInstance> ParseMember(const Group& group, const json& request) {
   json body = request;
   body["name"] = MemberName(group, kMaxMembers);  // This is the longest name of a member.
   return ParseInstanceRequest(body, Caller::Within(group.name_space));
 }
 
-Result<Instance> DescribeMember(Context& context, const Group& group, std::int64_t number) {
+Result<WantedInstance> DescribeMember(Context& context, const Group& group, std::int64_t number) {
   const Caller owner = context.rows.Last()->CallerFor(group.name_space);
   json body = group.wanted;
   body["name"] = MemberName(group, number);
-  Instance member = TRY(DescribeInstance(context, body, owner));
+  WantedInstance member = TRY(DescribeInstance(context, body, owner));
   member.member = {group.uuid, MarkOf(group.wanted)};
   return member;
 }
 
 Result<void> MakeMember(Context& context, const Group& group, std::int64_t number,
                         const Tenure& tenure) {
-  const Instance wanted = TRY(DescribeMember(context, group, number));
+  const WantedInstance wanted = TRY(DescribeMember(context, group, number));
   NewInstance member{wanted, FromImages(), NewGuest()};
   member.group = ForGroup{tenure};
   std::vector<std::string> warnings;  // The request for the group has returned them.
@@ -70,7 +70,7 @@ Result<void> MakeMember(Context& context, const Group& group, std::int64_t numbe
   return {};
 }
 
-Result<void> RefreshImages(Context& context, const Instance& member) {
+Result<void> RefreshImages(Context& context, const WantedInstance& member) {
   if (context.store.database.rehearses()) return {};
   for (const Artifact& image : ImagesFetchedBefore(context, member))
     TRY(context.fetch_image(image.name_space, image.source_url));
@@ -80,14 +80,14 @@ Result<void> RefreshImages(Context& context, const Instance& member) {
 Result<void> RehearseMember(Context& context, const Group& group, const Instance& member,
                             const Tenure& tenure) {
   const auto number = MemberNumber(group, member.spec.name);
-  const Instance wanted = TRY(DescribeMember(context, group, number));
+  const WantedInstance wanted = TRY(DescribeMember(context, group, number));
   for (const Artifact& image : ImagesFetchedBefore(context, wanted)) {
     if (!image.is_fetching) continue;
     // The node that was asked may be gone.
     TRY(context.fetch_image(image.name_space, image.source_url));
     return Fail(Code::kNotReady, "its image is being fetched");
   }
-  TRY(Successor::Admit(context, wanted));
+  TRY(Successor::Admit(context, Instance{wanted}));
   return Together(context, store::Finish::kRollBack, [&](Context& within) -> Result<void> {
     if (IsEnding(TRY(within.store.instances.Find(member.uuid)).state))
       return Fail(Code::kNotReady, "it is being deleted");
@@ -96,7 +96,7 @@ Result<void> RehearseMember(Context& context, const Group& group, const Instance
   });
 }
 
-std::vector<Difference> CompareMember(const Instance& member, const Instance& described,
+std::vector<Difference> CompareMember(const Instance& member, const WantedInstance& described,
                                       ImageNames names) {
   Instance is = AsRequested(member);
   auto& interfaces = is.spec.interfaces;
@@ -109,10 +109,10 @@ std::vector<Difference> CompareMember(const Instance& member, const Instance& de
 }
 
 store::RequestEffects CompareRequests(const Group& before, const Group& group,
-                                      const Result<Instance>& described,
+                                      const Result<WantedInstance>& described,
                                       const std::vector<Instance>& members, ImageNames names) {
   store::RequestEffects effects;
-  const auto old = ParseMember(before, before.wanted).value_or(Instance()).spec.interfaces;
+  const auto old = ParseMember(before, before.wanted).value_or(WantedInstance()).spec.interfaces;
   for (std::size_t i = 0; i < old.size(); ++i) {
     if (old[i].floating) effects.floated.push_back(static_cast<int>(i));
   }

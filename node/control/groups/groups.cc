@@ -56,7 +56,7 @@ Result<void> MergeMemberFields(const json& given, json& wanted) {
 
 /// Returns kInvalid if the request does not fit the group. It looks nothing up, so a group can
 /// always shrink.
-Result<Instance> CheckGroup(const Group& group, const json& body) {
+Result<WantedInstance> CheckGroup(const Group& group, const json& body) {
   auto member = ParseMember(group, group.wanted);
   if (!member) return InMember(body, member.error());
   const auto& interfaces = member->spec.interfaces;
@@ -70,10 +70,6 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
                       group.ready);
   }
   for (const InterfaceSpec& spec : interfaces) {
-    if (spec.floating_from) {
-      return WrongField("instance.network",
-                        "has from, which groups do not support; publish ports instead");
-    }
     if (group.keep + (group.surge ? 1 : 0) <= 1 || (spec.address.empty() && spec.mac.empty()))
       continue;
     return InField("instance.network",
@@ -85,26 +81,26 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
 }
 
 /// Checks the member of a new request. `before` is that of the present one, if any.
-Result<void> AdmitMember(Context& context, const Request& request, const Instance& before,
-                         const Result<Instance>& described) {
+Result<void> AdmitMember(Context& context, const Request& request, const WantedInstance& before,
+                         const Result<WantedInstance>& described) {
   if (!described) return InMember(request.body, described.error());
   if (const auto checked = CheckNewValues(before, *described); !checked)
     return InMember(request.body, checked.error());
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
-  WarnOfFewCpus(context, *described, request.warnings);
+  WarnOfFewCpus(context, Instance{*described}, request.warnings);
   return {};
 }
 
 /// Does the same for a `group` that exists, and whose members may end for this request.
 Result<void> AdmitNewRequest(Context& context, const Request& request, const Group& group,
-                             const Result<Instance>& described) {
-  const Instance before = ParseMember(group, group.wanted).value_or(Instance());
+                             const Result<WantedInstance>& described) {
+  const WantedInstance before = ParseMember(group, group.wanted).value_or(WantedInstance());
   TRY(AdmitMember(context, request, before, described));
   const auto is_from_url = [](const InstanceDisk& disk) {
     return !disk.url.empty() && disk.blob.empty();
   };
   if (std::ranges::any_of(described->disks, is_from_url)) return RefreshImages(context, *described);
-  const auto usable = Successor::Admit(context, *described);
+  const auto usable = Successor::Admit(context, Instance{*described});
   if (usable || usable.error().code != Code::kInvalid) return {};
   if (ToApi(before.spec.disks) != ToApi(described->spec.disks))
     return InMember(request.body, usable.error());
@@ -130,7 +126,10 @@ Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
   for (std::size_t i = 0; i < asked.ports.size(); ++i)
     TRY(AddPortSpec(asked.ports[i], fmt::format("ports[{}]", i), ports));
   const std::vector<PublishedPort> present = std::exchange(group.published, {});
-  for (const PortSpec& port : ports) group.published.push_back(port.InPlaceOf(present));
+  for (const PortSpec& port : ports) {
+    TRY(port.CheckCanInherit(present));
+    group.published.push_back(port.InPlaceOf(present));
+  }
   return {};
 }
 
@@ -157,11 +156,14 @@ Result<void> ReadSomeFields(const json& body, Group& group) {
   group.surge = change.surge.value_or(group.surge);
   TRY(SetHealthCheck(change.ready, group));
   if (change.instance.is_null()) return {};
-  return MergeMemberFields(change.instance, group.wanted);
+  const json present = group.wanted;
+  TRY(MergeMemberFields(change.instance, group.wanted));
+  InheritIngress(present, group.wanted, Inherit::kOmittedSources);
+  return {};
 }
 
 /// A field of `set` replaces the whole list or object, which people do not expect.
-void WarnOfDropped(const Instance& before, const Instance& after,
+void WarnOfDropped(const WantedInstance& before, const WantedInstance& after,
                    std::vector<std::string>& warnings) {
   std::vector<std::string> dropped;
   for (std::size_t i = 0; i < before.disks.size(); ++i) {
@@ -194,7 +196,7 @@ Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
     return Fail(Code::kConflict, "group {} has no previous completed rollout to revert to",
                 group.name);
   } else {
-    InheritOpenPorts(group.wanted, group.previous, Inherit::kAlways);
+    InheritIngress(group.wanted, group.previous, Inherit::kAll);
     group.wanted = std::exchange(group.previous, json());
     group.completed = MarkOf(group.wanted);
   }
@@ -207,7 +209,7 @@ struct RowChange {
   std::function<Result<void>(Group&)> edit;
   /// This is the member of the new request, which was looked up before. If it is unset, the request
   /// stays.
-  std::optional<Result<Instance>> described = {};
+  std::optional<Result<WantedInstance>> described = {};
   ImageNames names = ImageNames::kFollowed;
   bool renews_stale_members = false;  ///< The same words may mean another image or network now.
 };
@@ -235,7 +237,8 @@ Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& 
   };
   return Together<Group>(context, store::Finish::kCommit, [&](Context& within) -> Result<Group> {
     Group group = TRY(within.store.groups.Change(id, edit));
-    TRY(PassOpenPortsToMembers(within, before, group));
+    if (group.wanted != before.wanted) TRY(CheckAllNodesCanKeep(within, group));
+    TRY(PassWaysInToMembers(within, before, group));
     for (const auto& [member, former] : effects.former_metadata) {
       TRY(ChangeMetadata(within.store, store::kInstanceMetadata, member.value, former,
                          (*change.described)->metadata));
@@ -251,7 +254,8 @@ Result<void> PublishAll(Context& context, const Request& request, const Group& g
                         const std::vector<PublishedPort>& before = {}) {
   for (const PublishedPort& port : ports) {
     if (std::ranges::contains(before, port)) continue;
-    const PortSpec spec{port.port, port.to, port.is_public, port.from, port.protocol};
+    PortSpec spec = SpecOf(port);
+    spec.from = port.from;
     const auto published = PublishGroupPort(context, group, spec, request.warnings);
     if (!published) return InField("ports", std::unexpected(published.error()));
   }
@@ -261,9 +265,9 @@ Result<void> PublishAll(Context& context, const Request& request, const Group& g
 /// Returns the differences between the two requests for members, and between the new request and
 /// the members that were made from the old one. The second kind finds a network that was replaced.
 std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
-                                              const Instance& wanted,
+                                              const WantedInstance& wanted,
                                               const std::vector<Instance>& members) {
-  Instance before = ParseMember(is, is.wanted).value_or(Instance());
+  Instance before{ParseMember(is, is.wanted).value_or(WantedInstance())};
   before.spec.architecture = context.architecture;
   (void)FindNetworks(context, before.spec);  // A network that is gone counts as another one.
   // If the old request left a choice open, only its members can tell whether they match.
@@ -278,7 +282,8 @@ std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
                       std::back_inserter(differences));
   }
   for (Difference& difference : differences) {
-    difference.in_place = difference.field == "metadata" || difference.field == "open_ports";
+    difference.in_place = difference.field == "metadata" || difference.field == "open_ports" ||
+                          difference.field == "from";
     difference.field = "instance." + difference.field;
   }
   if (NeedsReplacement(differences)) return differences;
@@ -295,7 +300,7 @@ json SortedPorts(std::vector<PublishedPort> ports) {
 }
 
 Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const Group& is,
-                                 const Group& wanted, Instance member) {
+                                 const Group& wanted, WantedInstance member) {
   auto found = FindNetworks(context, member.spec);
   if (found) found = CheckNetworksStay(context, member.spec);
   if (!found) return InMember(request.body, found.error());
@@ -334,7 +339,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     for (const PublishedPort& port : is.published) {
       if (std::ranges::none_of(wanted.published, std::bind_front(&PortSpec::Keeps, SpecOf(port))))
-        TRY(within.store.groups.Unpublish(is.uuid, port.port));
+        TRY(within.store.groups.Unpublish(is.uuid, port.range()));
     }
     TRY(PublishAll(within, request, TRY(StoreChange(within, is.uuid, row)), wanted.published,
                    is.published));
@@ -361,16 +366,17 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
   const auto in_full =
       TRY(UseFullImageNames(context, request, group, asked.instance, /*keeps_meanings=*/false));
   TRY(ReadWholeGroup(asked, group));
-  const Instance member = TRY(CheckGroup(group, request.body));
+  const WantedInstance member = TRY(CheckGroup(group, request.body));
   TRY(CheckGroupWaysIn(context, Group(), group));
 
   return Together<Group>(context, store::Finish::kCommit, [&](Context& outer) -> Result<Group> {
     TRY(WithDefaultNetwork(
         outer, request.caller, member.spec, [&](Context& within) -> Result<void> {
-          TRY(AdmitMember(within, request, Instance(), DescribeMember(within, group)));
+          TRY(AdmitMember(within, request, WantedInstance(), DescribeMember(within, group)));
           return PublishAll(within, request, TRY(within.store.groups.Create(group)),
                             group.published);
         }));
+    TRY(CheckAllNodesCanKeep(outer, group));
     TRY(outer.store.groups.RecordNamedInFull(group, in_full));
     WakeHolder(outer);
     return outer.store.groups.Find(group.uuid);
@@ -429,8 +435,8 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
     wanted.ready_by = "";
   }
   TRY(ReadWholeGroup(asked, wanted));
-  InheritOpenPorts(group.wanted, wanted.wanted, Inherit::kIfOmitted);
-  const Instance member = TRY(CheckGroup(wanted, request.body));
+  InheritIngress(group.wanted, wanted.wanted, Inherit::kOmitted);
+  const WantedInstance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");
   TRY(CheckGroupWaysIn(context, group, wanted));
   ChangeView change;
@@ -463,7 +469,8 @@ Result<Network> PublishGroupPort(Context& context, const Group& group, const Por
               group.name);
 }
 
-Result<void> UnpublishGroupPort(Context& context, const Group& group, int port, Protocol protocol) {
+Result<void> UnpublishGroupPort(Context& context, const Group& group, PortRange port,
+                                Protocol protocol) {
   TRY(context.store.groups.Unpublish(group.uuid, port, protocol));
   WakeHolder(context);
   return {};

@@ -33,7 +33,8 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
 /// Returns the network in which others reach the port. It may add `warnings` about its sources.
 Result<Network> PublishGroupPort(Context& context, const Group& group, const PortSpec& port,
                                  std::vector<std::string>& warnings);
-Result<void> UnpublishGroupPort(Context& context, const Group& group, int port, Protocol protocol);
+Result<void> UnpublishGroupPort(Context& context, const Group& group, PortRange port,
+                                Protocol protocol);
 
 /// Returns the group's members, which are deleted with it.
 Result<std::vector<Instance>> DeleteGroup(Context& context, const Group& group);

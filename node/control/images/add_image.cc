@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/images/add_image.h"
 
+#include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/images/image_names.h"
 #include "node/control/metadata.h"
 #include "node/control/references.h"
+#include "node/store/images/uncleaned_disks.h"
 #include "node/types/action.h"
 #include "node/types/error.h"
 #include "node/types/image_name.h"
@@ -46,13 +48,18 @@ Result<void> WarnOfHiddenUpload(Context& context, const Request& request, const 
   return {};
 }
 
+/// `sf build` adds its image only after it has cleaned the guest.
+bool IsOfBuild(const nlohmann::json& metadata) {
+  return metadata.contains(kRecipeKey) && TextAt(metadata, kOriginKey).starts_with(kBuiltFrom);
+}
+
 }  // namespace
 
 Result<NamespaceId> AdmitImage(const Context& context, const Caller& caller,
                                const std::string& name, const ImageAdd& wanted) {
   NamespaceId owner = TRY(ImageOwner(caller, wanted.name_space));
   TRY(CheckImageName(name, IsReserved(context, name)));
-  TRY(CheckNewImageName(context, owner, fmt::format("sf://label/{}/{}", owner, name)));
+  TRY(CheckNewImageName(context, owner, LabelUrl(owner, name)));
   TRY(CheckAllMetadata(wanted.metadata, CheckMetadata));
   return owner;
 }
@@ -71,10 +78,11 @@ Result<ImageView> AddImage(Context& context, const Request& request, const Names
   TRY(WarnOfHiddenUpload(context, request, owner, name));
   const store::Publication wanted{.name_space = owner,
                                   .type = "label",
-                                  .source_url = fmt::format("sf://label/{}/{}", owner, name),
+                                  .source_url = LabelUrl(owner, name),
                                   .blob = {},
                                   .action = Action::kLabelSet};
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    if (IsOfBuild(metadata)) TRY(store::NoteCleaned(within.store.database, file.blob, owner));
     TRY(PublishFile(within, request, wanted, file));
     const StoredBlob stored = TRY(find(within));
     const Annotated blob{.table = store::kBlobMetadata,
@@ -86,7 +94,7 @@ Result<ImageView> AddImage(Context& context, const Request& request, const Names
                       std::optional<nlohmann::json>(std::in_place, entry.value())));
     return {};
   }));
-  return FindImageIn(TRY(ListImages(context, owner)), name);
+  return ShowImage(context, owner, name);
 }
 
 }  // namespace sf::control

@@ -67,7 +67,7 @@ Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
   label.name_space =
       slash == std::string::npos ? caller.name_space : NamespaceId(path.substr(0, slash));
   const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
-  label.url = fmt::format("sf://label/{}/{}", label.name_space, name);
+  label.url = LabelUrl(label.name_space, name);
   if (name.empty() || name.contains('/') || !images::ParseImageRef(label.url))
     return Fail(Code::kInvalid, "invalid label: expected NAME or NAMESPACE/NAME, without spaces");
   return label;
@@ -77,7 +77,7 @@ Result<Artifact> SetLabel(Context& context, const Request& request, const Label&
                           const std::string& blob_uuid) {
   TRY(ManagedNamespace(request.caller, label.name_space.value));
   TRY(CheckNewImageName(context, label.name_space, label.url));
-  const StoredBlob stored = TRY(FindBlob(context.store.blobs, request.caller, blob_uuid));
+  const StoredBlob stored = TRY(FindBlobToName(context.store.blobs, request.caller, blob_uuid));
   Artifact artifact = TRY(context.store.artifacts.Publish({.name_space = label.name_space,
                                                            .type = "label",
                                                            .source_url = label.url,

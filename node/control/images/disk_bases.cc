@@ -11,6 +11,7 @@
 #include "node/control/images/image_names.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
+#include "node/types/snapshot_files.h"
 
 namespace sf::control {
 namespace {
@@ -65,26 +66,20 @@ Result<FoundImage> FindListed(Context& context, const Caller& caller, const Imag
 }
 
 /// A label without a namespace is looked up in that of the caller, of the instance, of the caller's
-/// parent, and of system. Everybody may use a label of system that the list of images has.
+/// parent, and of system.
 Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const NamespaceId& owner,
                                images::StoredImage image) {
   auto blob = FindBase(context.store, caller, image);
-  if (blob || blob.error().code != Code::kNotFound || image.kind != Kind::kLabel) return blob;
-  if (image.namespace_name.empty()) {
-    image.namespace_name = owner.value;
-    if (auto owners = FindBase(context.store, caller, image)) return owners;
-    if (!caller.parent.empty()) {
-      image.namespace_name = caller.parent.value;
-      if (auto parents = FindBase(context.store, caller, image)) return parents;
-    }
-  } else if (image.namespace_name != kSystemNamespace.value) {
+  if (blob || blob.error().code != Code::kNotFound || image.kind != Kind::kLabel ||
+      !image.namespace_name.empty())
     return blob;
+  for (const NamespaceId& space : {owner, caller.parent, kSystemNamespace}) {
+    if (space.empty()) continue;
+    image.namespace_name = space.value;
+    auto found = FindBase(context.store, caller, image);
+    if (found || found.error().code != Code::kNotFound) return found;
   }
-  const auto shared = FindImageByName(
-      context, caller.name_space, fmt::format("sf://label/{}/{}", kSystemNamespace, image.name));
-  if (!shared)
-    return shared.error().code == Code::kNotFound ? blob : std::unexpected(shared.error());
-  return FindListed(context, caller, *shared);
+  return blob;
 }
 
 /// A bare name means what the list of the instance's namespace says, or else that of the caller.
@@ -115,19 +110,38 @@ std::uint64_t LastSizeOf(store::Store& store, const Caller& caller, const Namesp
   return static_cast<std::uint64_t>(image->versions.back().blob.virtual_size);
 }
 
-// A label without a namespace is in that of the instance, because its node looks it up again.
-Result<void> CheckNvramTemplate(Context& context, const Caller& caller, const InstanceSpec& spec) {
-  if (!spec.nvram_template) return {};
-  auto ref = TRY(images::ParseImageRef(*spec.nvram_template));
+/// A field that names the first content of the UEFI variables or of the TPM.
+struct TemplateField {
+  const char* name;
+  std::optional<std::string> InstanceSettings::* member;
+  const char* content;
+  std::size_t max_bytes;
+};
+
+// A label without a namespace is in that of the instance.
+Result<BlobId> FindTemplate(Context& context, const Caller& caller, const InstanceSpec& spec,
+                            const TemplateField& field) {
+  const std::optional<std::string>& text = spec.*field.member;
+  if (!text) return BlobId();
+  auto ref = TRY(images::ParseImageRef(*text));
   auto& image = std::get<images::StoredImage>(ref);
   if (image.namespace_name.empty()) image.namespace_name = spec.name_space.value;
   const auto found = FindBase(context.store, caller, image);
-  if (!found) return Blame("nvram_template", found.error());
+  if (!found) return Blame(field.name, found.error());
   const std::optional<Blob>& blob = found->blob;
-  const std::size_t most = compute::PlatformOf(context.architecture).most_nvram_bytes;
-  if (std::cmp_less_equal(blob->size, most)) return {};
-  return WrongField("nvram_template", "is {} bytes, but the maximum size of UEFI variables is {}",
-                    blob->size, most);
+  if (std::cmp_less_equal(blob->size, field.max_bytes)) return blob->uuid;
+  return WrongField(field.name, "is {} bytes, but the maximum size of {} is {}", blob->size,
+                    field.content, field.max_bytes);
+}
+
+Result<void> UseTemplates(Context& context, const Caller& caller, InstanceSpec& spec) {
+  const TemplateField nvram{"nvram_template", &InstanceSettings::nvram_template, "UEFI variables",
+                            compute::PlatformOf(context.architecture).most_nvram_bytes};
+  const TemplateField tpm{"tpm_template", &InstanceSettings::tpm_template, "a TPM's state",
+                          kMaxTpmStateBytes};
+  spec.nvram_blob = TRY(FindTemplate(context, caller, spec, nvram));
+  spec.tpm_blob = TRY(FindTemplate(context, caller, spec, tpm));
+  return {};
 }
 
 Result<FoundImage> FindImage(Context& context, const Caller& caller, const NamespaceId& owner,
@@ -201,12 +215,21 @@ Result<FoundImage> FindImageAgain(Context& context, const Request& request,
   return found;
 }
 
+/// Returns whether `word` will name the unfinished `snapshot`.
+bool WillName(const std::string& word, const Snapshot& snapshot) {
+  if (word.starts_with("sf://") && word.ends_with(snapshot.blob.value)) return true;
+  if (!snapshot.saves_image())
+    return word.starts_with("sf://") && word.ends_with(snapshot.artifact.value);
+  const std::string& name = snapshot.image_name;
+  return word == name || word == "label:" + name ||
+         word == LabelUrl(snapshot.image_namespace, name);
+}
+
 /// Until a snapshot is done, the name of its artifact means the one before it.
 Result<void> CheckSnapshotIsDone(Context& context, const Instance& instance,
                                  const std::string& word) {
-  if (!word.starts_with("sf://")) return {};
   for (const Snapshot& snapshot : TRY(context.store.snapshots.UnderWayOf(instance.uuid))) {
-    if (word.ends_with(snapshot.artifact.value) || word.ends_with(snapshot.blob.value))
+    if (WillName(word, snapshot))
       return Fail(Code::kNotReady, "its image is a snapshot that is still in progress");
   }
   return {};
@@ -227,7 +250,7 @@ Result<FoundImage> FindSuccessorsImage(Context& context, const Request& request,
 }
 
 /// `find` returns the image for the disk at a position.
-Result<void> UseImages(Context& context, const Caller& caller, Instance& wanted,
+Result<void> UseImages(Context& context, const Caller& caller, WantedInstance& wanted,
                        const std::function<Result<FoundImage>(std::size_t)>& find) {
   InstanceSpec& spec = wanted.spec;
   wanted.disk_gb = 0;
@@ -237,14 +260,21 @@ Result<void> UseImages(Context& context, const Caller& caller, Instance& wanted,
     if (!found) return Blame(fmt::format("disk[{}].base", i), found.error());
     const std::optional<Blob>& image = found->blob;
     InstanceDisk& disk = wanted.disks[i];
+    // A label may name any file, such as UEFI variables, and is listed among the images.
+    if (image && image->inspection == Inspection::kNoDisk &&
+        found->full_name.starts_with("sf://label/")) {
+      return WrongField(fmt::format("disk[{}].base", i), "{} is not a disk image: {}",
+                        found->full_name, image->inspection_error);
+    }
     disk.blob = image ? image->uuid : BlobId();
     disk.url = image ? ToString(images::BlobSource(image->uuid.value, image->sha256)) : found->url;
     spec.image_names.push_back(found->full_name);
+    if (i == 0) spec.has_saved_image = image && image->is_snapshot();
     const std::uint64_t bytes = image ? static_cast<std::uint64_t>(image->virtual_size)
                                       : LastSizeOf(context.store, caller, spec.name_space, disk);
     wanted.disk_gb += DiskGb(disk, bytes) + SpareGb(wanted, i);
   }
-  return CheckNvramTemplate(context, caller, spec);
+  return UseTemplates(context, caller, spec);
 }
 
 }  // namespace
@@ -268,6 +298,19 @@ Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
   return std::move(found.front());
 }
 
+Result<StoredBlob> FindBlobToName(const store::BlobStore& blobs, const Caller& caller,
+                                  const std::string& uuid) {
+  StoredBlob stored = TRY(FindBlob(blobs, caller, uuid));
+  store::BlobFilter filter = VisibleBlobs(caller, /*or_shared=*/true);
+  filter.uuid = stored.blob.uuid;
+  filter.with_readable_bases = true;
+  if (stored.blob.depends_on.empty() || !TRY(blobs.List(filter)).empty()) return stored;
+  return Fail(Code::kForbidden,
+              "blob {} is a thin image whose base is not shared; to get your own copy, create an "
+              "instance from it and save that",
+              uuid);
+}
+
 Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
                               const std::string& source_url) {
@@ -279,21 +322,21 @@ Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Calle
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);
 }
 
-Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted) {
+Result<void> ResolveBases(Context& context, const Caller& caller, WantedInstance& wanted) {
   return UseImages(context, caller, wanted, [&](std::size_t position) {
     return FindImage(context, caller, wanted.spec.name_space,
                      wanted.spec.disks[position].base.value_or(""));
   });
 }
 
-Result<void> ResolveBases(Context& context, const Request& request, Instance& wanted,
+Result<void> ResolveBases(Context& context, const Request& request, WantedInstance& wanted,
                           const Succession& succession) {
   return UseImages(context, request.caller, wanted, [&](std::size_t position) {
     return FindSuccessorsImage(context, request, succession, wanted.spec, position);
   });
 }
 
-std::size_t DiskForImage(Context& context, const Request& request, const Instance& instance,
+std::size_t DiskForImage(Context& context, const Request& request, const WantedInstance& instance,
                          const std::string& image) {
   const auto& disks = instance.disks;
   const auto real = std::ranges::find(disks, "disk", &InstanceDisk::type);

@@ -9,8 +9,9 @@
 namespace sf::control {
 
 /// Finds the images for the disks of `wanted`: those of bare names, sf://... and label:NAME. Also
-/// checks its nvram_template. kNotFound names what does not exist or is hidden from `caller`.
-Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted);
+/// finds its nvram_template and tpm_template. kNotFound names what does not exist or is hidden from
+/// `caller`.
+Result<void> ResolveBases(Context& context, const Caller& caller, WantedInstance& wanted);
 
 /// A disk that names its image with the same word as in the predecessor keeps that word's meaning.
 struct Succession {
@@ -22,12 +23,12 @@ struct Succession {
 };
 
 /// Does the same for a successor, and warns if a word may not mean what its author thinks.
-Result<void> ResolveBases(Context& context, const Request& request, Instance& wanted,
+Result<void> ResolveBases(Context& context, const Request& request, WantedInstance& wanted,
                           const Succession& succession);
 
 /// Returns the position of the disk that gets `image`, if a call names no disk. That is the first
 /// one. But a snapshot leaves out CDs, so an image that cannot be a CD goes to the first real disk.
-std::size_t DiskForImage(Context& context, const Request& request, const Instance& instance,
+std::size_t DiskForImage(Context& context, const Request& request, const WantedInstance& instance,
                          const std::string& image);
 
 bool IsOnLiveNode(const Context& context, const StoredBlob& stored);
@@ -43,5 +44,9 @@ store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared);
 Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
                             const std::string& uuid, bool or_shared = true,
                             bool with_users = false);
+/// FindBlob() for a new version of an artifact, whose owner may read the blob's bases. kForbidden
+/// unless the caller may read them already.
+Result<StoredBlob> FindBlobToName(const store::BlobStore& blobs, const Caller& caller,
+                                  const std::string& uuid);
 
 }  // namespace sf::control

@@ -15,6 +15,7 @@
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/base/uuid.h"
 #include "node/types/json_fields.h"
 
 namespace sf::control {
@@ -78,25 +79,23 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
   for (const ArtifactVersion& version : artifact.versions) image.blobs.insert(version.blob.uuid);
 }
 
-/// Returns the artifacts that `name_space` may use, in the order in which they get bare names.
-Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space) {
+/// Returns the artifacts that `name_space` may use, in the order in which they get bare names. Its
+/// own snapshots get no such name, so it includes only the one that `text` refers to.
+Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space,
+                                              const std::string& text) {
   const Caller user = Caller::Within(name_space, context.rows.Last()->ParentOf(name_space));
   auto artifacts = TRY(context.store.artifacts.List(
-      {.visible_to = {name_space, kSystemNamespace}, .parent = user.parent}));
-  std::set<BlobId> shared;
-  for (Artifact& artifact : artifacts) {
-    if (!user.Manages(artifact.name_space)) artifact.HideUnsharedVersions();
-    for (const ArtifactVersion& version : artifact.versions) {
-      if (artifact.shared && version.index >= artifact.shared_from)
-        shared.insert(version.blob.uuid);
+      {.visible_to = {name_space}, .parent = user.parent, .without_own_snapshots = true}));
+  const ArtifactId id(LastPartOf(text));
+  if (IsUuid(id.value) && !std::ranges::contains(artifacts, id, &Artifact::uuid)) {
+    for (Artifact& own : TRY(context.store.artifacts.List({.uuid = id, .owner = name_space}))) {
+      if (own.state != "deleted") artifacts.push_back(std::move(own));
     }
   }
-  std::erase_if(artifacts, [](const Artifact& one) { return !KindOf(one); });
-  for (Artifact& one : artifacts) {
-    if (one.type == "label" && one.name_space == kSystemNamespace)
-      one.shared = one.shared || shared.contains(one.versions.back().blob.uuid);
+  for (Artifact& artifact : artifacts) {
+    if (!user.Manages(artifact.name_space)) artifact.HideUnsharedVersions();
   }
-  std::erase_if(artifacts, [&](const Artifact& one) { return !user.MayUse(one); });
+  std::erase_if(artifacts, [&](const Artifact& one) { return !KindOf(one) || !user.MayUse(one); });
   std::ranges::sort(artifacts, {}, [&](const Artifact& one) {
     return std::tuple(one.name_space != name_space, one.name_space != user.parent, KindOf(one),
                       one.source_url);
@@ -104,8 +103,9 @@ Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceI
   return artifacts;
 }
 
-Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& name_space) {
-  const std::vector<Artifact> artifacts = TRY(UsableArtifacts(context, name_space));
+Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& name_space,
+                                           const std::string& text = "") {
+  const std::vector<Artifact> artifacts = TRY(UsableArtifacts(context, name_space, text));
   std::vector<NamedImage> named;
   std::multimap<std::string, std::size_t> short_names_by_url;
   for (const auto& [name, image] : context.short_names) {
@@ -213,6 +213,53 @@ std::vector<ImageView> ViewsOf(std::vector<NamedImage> named) {
   return views;
 }
 
+/// Returns the views with the origin, the age and the users of each image.
+Result<std::vector<ImageView>> Describe(Context& context, const NamespaceId& name_space,
+                                        std::vector<NamedImage> named) {
+  const Caller reader = context.rows.Last()->CallerFor(name_space);
+  std::vector<BlobId> newest;
+  for (const NamedImage& image : named) {
+    if (image.view.blob_uuid) newest.emplace_back(*image.view.blob_uuid);
+  }
+  const store::BlobFilter filter{.of = {name_space},
+                                 .or_shared = true,
+                                 .parent = reader.parent,
+                                 .reader = name_space,
+                                 .among = std::move(newest)};
+  std::map<std::string, StoredBlob> blobs;
+  for (StoredBlob& stored : TRY(context.store.blobs.List(filter))) {
+    std::string uuid = stored.blob.uuid.value;
+    blobs.emplace(std::move(uuid), std::move(stored));
+  }
+  const auto rows = TRY(context.rows.Fresh());
+  for (NamedImage& image : named) {
+    AddUsers(image, *rows, reader);
+    const auto found = blobs.find(image.view.blob_uuid.value_or(""));
+    if (found == blobs.end()) continue;
+    image.view.created_at = found->second.blob.fetched_at;
+    const std::string origin = TextAt(found->second.metadata, kOriginKey);
+    if (!origin.empty() && image.view.kind == ImageKind::kLabel) image.view.origin = origin;
+  }
+  return ViewsOf(std::move(named));
+}
+
+Result<NamedImage> FindNamedImage(Context& context, const NamespaceId& name_space,
+                                  const std::string& text) {
+  std::vector<NamedImage> named = TRY(NameImages(context, name_space, text));
+  for (NamedImage& image : named) {
+    if (image.view.name == text) return std::move(image);
+  }
+  for (NamedImage& image : named) {
+    const NamespaceId owner(image.view.name_space.value_or(""));
+    if (Means(text, owner, image.view)) return std::move(image);
+  }
+  const std::string name = text.substr(0, 200);
+  auto failure = Fail(Code::kNotFound, "image '{:.200}' not found{}", text,
+                      NearNames(ViewsOf(std::move(named)), name));
+  failure.error().unknown_image = name;
+  return failure;
+}
+
 /// Returns the places in `member`, a group's request for its instances, that name an image.
 std::vector<json*> BasesIn(json& member) {
   std::vector<json*> bases;
@@ -273,31 +320,17 @@ Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::st
 
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
   std::vector<NamedImage> named = TRY(NameImages(context, name_space));
-  const Caller reader = context.rows.Last()->CallerFor(name_space);
-  std::vector<BlobId> newest;
-  for (const NamedImage& image : named) {
-    if (image.view.blob_uuid) newest.emplace_back(*image.view.blob_uuid);
-  }
-  const store::BlobFilter filter{.of = {name_space},
-                                 .or_shared = true,
-                                 .parent = reader.parent,
-                                 .reader = name_space,
-                                 .among = std::move(newest)};
-  std::map<std::string, StoredBlob> blobs;
-  for (StoredBlob& stored : TRY(context.store.blobs.List(filter))) {
-    std::string uuid = stored.blob.uuid.value;
-    blobs.emplace(std::move(uuid), std::move(stored));
-  }
-  const auto rows = TRY(context.rows.Fresh());
-  for (NamedImage& image : named) {
-    AddUsers(image, *rows, reader);
-    const auto found = blobs.find(image.view.blob_uuid.value_or(""));
-    if (found == blobs.end()) continue;
-    image.view.created_at = found->second.blob.fetched_at;
-    const std::string origin = TextAt(found->second.metadata, kOriginKey);
-    if (!origin.empty() && image.view.kind == ImageKind::kLabel) image.view.origin = origin;
-  }
-  return ViewsOf(std::move(named));
+  // Among images, the only copy of somebody's data would look like an unused one.
+  std::erase_if(named, [&name_space](const NamedImage& one) {
+    return one.view.kind == ImageKind::kSnapshot && one.view.name_space == name_space.value;
+  });
+  return Describe(context, name_space, std::move(named));
+}
+
+Result<ImageView> ShowImage(Context& context, const NamespaceId& name_space,
+                            const std::string& text) {
+  std::vector<NamedImage> named = {TRY(FindNamedImage(context, name_space, text))};
+  return TRY(Describe(context, name_space, std::move(named))).front();
 }
 
 Result<void> CheckNewImageName(const Context& context, const NamespaceId& owner,
@@ -308,23 +341,9 @@ Result<void> CheckNewImageName(const Context& context, const NamespaceId& owner,
   return {};
 }
 
-Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text) {
-  if (const auto exact = std::ranges::find(images, text, &ImageView::name); exact != images.end())
-    return *exact;
-  for (const ImageView& image : images) {
-    const NamespaceId owner(image.name_space.value_or(""));
-    if (Means(text, owner, image)) return image;
-  }
-  const std::string name = text.substr(0, 200);
-  auto failure =
-      Fail(Code::kNotFound, "image '{:.200}' not found{}", text, NearNames(images, name));
-  failure.error().unknown_image = name;
-  return failure;
-}
-
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text) {
-  return FindImageIn(ViewsOf(TRY(NameImages(context, name_space))), text);
+  return TRY(FindNamedImage(context, name_space, text)).view;
 }
 
 Result<void> CheckImageIsMeant(Context& context, const Caller& caller, const NamespaceId& owner,

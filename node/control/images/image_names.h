@@ -25,13 +25,15 @@ Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::st
 Result<void> CheckNewImageName(const Context& context, const NamespaceId& owner,
                                const std::string& url);
 
-/// Returns the images that `name_space` can use: the short names, its own, and shared ones.
+/// Returns the images that `name_space` can use: the short names, its own, and shared ones. It
+/// leaves out its own snapshots.
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space);
 
-/// Returns the entry of `images` that `text` means. kNotFound lists similar names.
-Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text);
+/// Returns the image that `text` means for `name_space`. kNotFound lists similar names.
+Result<ImageView> ShowImage(Context& context, const NamespaceId& name_space,
+                            const std::string& text);
 
-/// Does the same for the images of `name_space`, but leaves out origin, age and users.
+/// Does the same, but leaves out origin, age and users.
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text);
 

@@ -42,7 +42,7 @@ bool Mentions(const std::string& text, Architecture architecture) {
 
 }  // namespace
 
-Result<void> FitToArchitecture(Architecture architecture, Instance& wanted) {
+Result<void> FitToArchitecture(Architecture architecture, WantedInstance& wanted) {
   for (const WantedFeature& each : FeaturesOf(wanted.spec)) {
     const std::string_view reason = compute::PlatformOf(architecture).WhyNot(each.feature);
     if (reason.empty()) continue;

@@ -12,7 +12,7 @@ namespace sf::control {
 
 /// Gives a parsed request the architecture of the cluster, and names its disks for that machine.
 /// Returns kInvalid, with the field and the reason, if it asks for what the architecture lacks.
-Result<void> FitToArchitecture(Architecture architecture, Instance& wanted);
+Result<void> FitToArchitecture(Architecture architecture, WantedInstance& wanted);
 
 /// Returns pc, q35 or virt.
 std::string MachineName(const InstanceSpec& spec);

@@ -5,25 +5,21 @@
 #include <filesystem>
 #include <map>
 
-#include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
+#include "node/control/instances/named_snapshots.h"
 #include "node/types/error.h"
 
 namespace sf::control {
 namespace {
 
-/// Returns all disks and the firmware's variables, one of them, or by default the first disk.
+/// Returns all parts of a snapshot, one of them, or by default the first disk.
 std::vector<std::string> DevicesToCopy(const Instance& instance, const SnapshotRequest& wanted) {
-  constexpr const char* kVariables = "nvram";
-  std::vector<std::string> devices;
-  for (const InstanceDisk& disk : instance.disks) {
-    if (disk.type == "cdrom") continue;
-    if (wanted.device ? disk.device == *wanted.device : wanted.all || devices.empty())
-      devices.push_back(disk.device);
+  auto devices = DevicesOfSnapshot(instance).value_or(std::vector<std::string>());
+  if (wanted.device) {
+    std::erase_if(devices, [&](const std::string& device) { return device != *wanted.device; });
+  } else if (!wanted.all && !devices.empty()) {
+    devices.resize(1);
   }
-  const bool has_variables = AsGiven(instance.spec.architecture, instance.spec).uefi;
-  if (has_variables && (wanted.device ? *wanted.device == kVariables : wanted.all))
-    devices.emplace_back(kVariables);
   return devices;
 }
 
@@ -74,7 +70,7 @@ NamedSnapshot AsNamed(const Artifact& artifact, const Blob& blob, const Instance
   then.spec.lineage = LineageOf(then);
   then.uuid = uuid;
   then.power_ons = -1;  // It is not known whether the guest has run since.
-  then.disks.assign(device == kNvramDevice ? 0 : 1, InstanceDisk());
+  then.disks.assign(device == kNvramDevice || device == kTpmDevice ? 0 : 1, InstanceDisk());
   for (InstanceDisk& disk : then.disks) disk.device = device;
   return snapshot;
 }
@@ -108,9 +104,8 @@ Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Reque
 Result<std::vector<NamedSnapshot>> UnnamedSnapshots(Context& context,
                                                     const std::optional<NamespaceId>& owner,
                                                     const std::vector<NamedSnapshot>& named) {
-  auto artifacts = TRY(context.store.artifacts.List({.owner = owner, .type = "snapshot"}));
-  std::erase_if(artifacts,
-                [](const Artifact& one) { return !one.source_url.starts_with("sf://instance/"); });
+  const auto artifacts = TRY(context.store.artifacts.List(
+      {.url_pattern = "sf://instance/%", .owner = owner, .type = "snapshot"}));
   std::vector<NamedSnapshot> snapshots;
   if (artifacts.empty()) return snapshots;
   InstancesByUuid known;

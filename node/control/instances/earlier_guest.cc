@@ -8,8 +8,8 @@
 
 #include "images/image_ref.h"
 #include "node/base/number.h"
-#include "node/control/differences.h"
 #include "node/control/images/disk_bases.h"
+#include "node/model/lineage.h"
 #include "node/model/machine.h"
 #include "node/types/error.h"
 
@@ -52,7 +52,7 @@ Result<DiskSource> SourceOfCd(Context& context, const Request& request, Instance
 
 Result<RestoredFiles> FilesOfSnapshot(Context& context, const Request& request,
                                       const NamedSnapshot& snapshot, const Identity& identity,
-                                      Instance& wanted) {
+                                      WantedInstance& wanted) {
   if (snapshot.state == "initial")
     return Fail(Code::kNotReady, "snapshot {} is still in progress", snapshot.name);
   if (snapshot.state != "created") {
@@ -73,13 +73,14 @@ Result<RestoredFiles> FilesOfSnapshot(Context& context, const Request& request,
     request.warnings.push_back(fmt::format(
         "{} gets a new TPM, because {}", wanted.spec.name,
         is_clone ? "it is a clone"
-                 : fmt::format("it was running when snapshot {} was taken", snapshot.name)));
+                 : fmt::format("snapshot {} does not have the old one", snapshot.name)));
   }
   return files;
 }
 
 /// A snapshot has at least one disk that is no CD.
-Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb, Instance& wanted) {
+Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb,
+                           WantedInstance& wanted) {
   const auto position = static_cast<std::size_t>(
       std::ranges::find(wanted.disks, "disk", &InstanceDisk::type) - wanted.disks.begin());
   InstanceDisk& disk = wanted.disks.at(position);
@@ -97,31 +98,34 @@ Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb, 
 
 }  // namespace
 
-Instance AsEarlierGuest(const Context& context, const Instance& now, const Instance& then) {
-  Instance wanted;
+WantedInstance AsEarlierGuest(const Context& context, const Instance& now, const Instance& then) {
+  WantedInstance wanted;
   wanted.spec = then.spec;
   wanted.spec.has_agent = then.spec.has_agent && context.gives_agent;
   wanted.disks = then.disks;
   for (InstanceDisk& disk : wanted.disks) disk.artifact = {};  // Its node would fetch that.
-
-  wanted.spec.name = now.spec.name;
-  wanted.spec.interfaces = AsRequested(now).spec.interfaces;
-  wanted.spec.lifetime_s = LifetimeOf(now);
-  wanted.metadata = now.metadata;
-  wanted.leased = now.leased;
-  wanted.snapshots = now.snapshots;
+  CarryOver(now, wanted);
   return wanted;
 }
 
-Result<FromSnapshot> UseSnapshot(Context& context, const Request& request,
-                                 const NamedSnapshot& snapshot, const Identity& identity,
-                                 const RestoreOverrides& overrides, Instance& wanted) {
-  RestoredFiles files = TRY(FilesOfSnapshot(context, request, snapshot, identity, wanted));
-  if (overrides.disk_size_gb) TRY(GrowFirstDisk(snapshot, *overrides.disk_size_gb, wanted));
+void ApplyOverrides(const RestoreOverrides& overrides, WantedInstance& wanted) {
   InstanceSpec& spec = wanted.spec;
   spec.cpus = overrides.cpus.value_or(spec.cpus);
   spec.memory_mb = overrides.memory_mb.value_or(spec.memory_mb);
   if (overrides.placed_on) spec.placed_on = NodeId(*overrides.placed_on);
+}
+
+void ApplyOverrides(const KeptDisksRestore& asked, WantedInstance& wanted) {
+  ApplyOverrides(RestoreOverrides{asked.cpus, asked.memory_mb, {}, {}}, wanted);
+  wanted.power_wanted = !asked.stopped;
+}
+
+Result<FromSnapshot> UseSnapshot(Context& context, const Request& request,
+                                 const NamedSnapshot& snapshot, const Identity& identity,
+                                 const RestoreOverrides& overrides, WantedInstance& wanted) {
+  RestoredFiles files = TRY(FilesOfSnapshot(context, request, snapshot, identity, wanted));
+  if (overrides.disk_size_gb) TRY(GrowFirstDisk(snapshot, *overrides.disk_size_gb, wanted));
+  ApplyOverrides(overrides, wanted);
   TRY(NameDisks(wanted));
   return FromSnapshot{snapshot, std::move(files)};
 }

@@ -8,6 +8,7 @@
 
 #include "node/base/reference.h"
 #include "node/control/differences.h"
+#include "node/model/lineage.h"
 #include "node/model/network_advice.h"
 #include "node/types/error.h"
 
@@ -38,12 +39,12 @@ Result<Instance> CreateWithFreeAddresses(Context& context, Instance wanted,
   return made;
 }
 
-Result<void> ExposeAsBefore(Context& context, const Interface& before, const InterfaceId& id,
+Result<void> ExposeAsBefore(Context& context, const Ingress& before, const InterfaceId& id,
                             Warnings& warnings) {
   store::InterfaceStore& interfaces = context.store.interfaces;
   for (const PublishedPort& port : before.published) {
     TRY(WarnIfRefused(interfaces.Publish(id, SpecOf(port), context.shares_ports),
-                      fmt::format("the published port {}", port.port), warnings));
+                      fmt::format("the published port {}", ToString(port.range())), warnings));
   }
   if (before.floating.empty()) return {};
   const std::string what = "the floating address " + before.floating;
@@ -66,17 +67,17 @@ std::string FlagFor(const Sources& from) {
 
 std::string CommandToPublish(const Instance& instance, const Interface& nic,
                              const PublishedPort& port) {
-  return fmt::format("sf instance publish {} {}{}{}{}{}{}", NameOf(instance), port.port,
-                     port.to == port.port ? "" : fmt::format(":{}", port.to),
-                     SuffixOf(port.protocol), port.is_public ? " --public" : "",
-                     instance.interfaces.size() > 1 ? " --network " + nic.network.value : "",
-                     FlagFor(port.from));
+  return fmt::format(
+      "sf instance publish {} {}{}{}{}{}{}", NameOf(instance), ToString(port.range()),
+      port.to == port.port ? "" : fmt::format(":{}", port.to), SuffixOf(port.protocol),
+      port.is_public ? " --public" : "",
+      instance.interfaces.size() > 1 ? " --network " + nic.network.value : "", FlagFor(port.from));
 }
 
 std::string CommandToFloat(const Instance& instance, const Interface& nic,
                            const Interface& before) {
   std::string ports = ToString(before.open_ports, ",");
-  if (ports.empty()) ports = before.floating_from.is_all() ? "all" : "PORTS";
+  if (ports.empty()) ports = "all";
   return fmt::format("sf {} --ports {}{}",
                      instance.interfaces.size() > 1 ? "interface float " + nic.uuid.value
                                                     : "instance float " + NameOf(instance),
@@ -85,16 +86,17 @@ std::string CommandToFloat(const Instance& instance, const Interface& nic,
 
 }  // namespace
 
-Result<Instance> RecordWithFormerAddresses(Context& context, const Instance& wanted,
-                                           const NamedSnapshot& snapshot,
+Result<Instance> RecordWithFormerAddresses(Context& context, Instance wanted, const Instance& then,
                                            const Placement& placement, Warnings& warnings) {
-  const Instance& then = snapshot.instance;
+  const Lineage lineage = TRY(context.store.lineages.FindEnded(then));
+  wanted.snapshots = lineage.snapshots;
   Instance made = TRY(CreateWithFreeAddresses(context, wanted, placement, warnings));
-  if (!snapshot.has_last_ways_in) {
+  if (lineage.last_interfaces.empty()) {
     WarnOfClosedWaysIn(then, made, warnings);
     return made;
   }
-  const auto former = MatchInterfaces(then.interfaces, wanted.spec.interfaces);
+  const std::vector<Interface> last = WithIngressOf(lineage.last_interfaces, then.interfaces);
+  const auto former = MatchInterfaces(last, wanted.spec.interfaces);
   for (std::size_t i = 0; i < former.size(); ++i) {
     if (former[i] != nullptr)
       TRY(ExposeAsBefore(context, *former[i], made.interfaces.at(i).uuid, warnings));
@@ -108,9 +110,9 @@ void WarnOfClosedWaysIn(const Instance& then, const Instance& now, Warnings& war
     if (former[i] == nullptr) continue;
     const Interface& nic = now.interfaces[i];
     for (const PublishedPort& port : former[i]->published) {
-      if (std::ranges::contains(nic.published, port.port, &PublishedPort::port)) continue;
-      warnings.push_back(fmt::format("port {} stays closed; to publish it again: {}", port.port,
-                                     CommandToPublish(now, nic, port)));
+      if (FindOverlap(nic.published, port.range()) != nic.published.end()) continue;
+      warnings.push_back(fmt::format("port {} stays closed; to publish it again: {}",
+                                     ToString(port.range()), CommandToPublish(now, nic, port)));
     }
     if (former[i]->floating.empty() || !nic.floating.empty()) continue;
     warnings.push_back(fmt::format("the floating address {} is not restored; to get a new one: {}",

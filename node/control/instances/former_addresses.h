@@ -5,15 +5,13 @@
 #include "node/control/instances/not_restored.h"
 #include "node/model/instance.h"
 #include "node/model/placement.h"
-#include "node/model/snapshot.h"
 
 namespace sf::control {
 
-/// Records `wanted` with those addresses and ports of the deleted instance of `snapshot` that are
-/// still free, and warns of the others. Unless the snapshot knows what was open last, all stays
-/// closed. Call it within Together().
-Result<Instance> RecordWithFormerAddresses(Context& context, const Instance& wanted,
-                                           const NamedSnapshot& snapshot,
+/// Records `wanted` as the return of the deleted instance `then`. It gets the schedule and the
+/// ports that its lineage had last, and those addresses that are still free. Warns of the others.
+/// Call it within Together(), after LineageStore::Lock().
+Result<Instance> RecordWithFormerAddresses(Context& context, Instance wanted, const Instance& then,
                                            const Placement& placement, Warnings& warnings);
 
 /// Gives the command for each port and floating address that `then` had, and `now` lacks.

@@ -18,11 +18,14 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
+#include "node/control/instances/restart.h"
+#include "node/control/instances/restart_wish.h"
 #include "node/control/instances/scheduled_snapshots.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/control/networks/ways_in.h"
+#include "node/model/lineage.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -90,7 +93,8 @@ Result<void> CheckMayLoseDisks(const Request& request, const char* field, std::s
 }
 
 Result<Instance> ReplaceWithFreshDisks(Context& context, const Request& request,
-                                       const Predecessor& predecessor, Instance wanted) {
+                                       Predecessor predecessor, WantedInstance wanted) {
+  predecessor.disks = PurgeIf(TRY(ReadField<bool>(request.body, "purge")));
   if (wanted.spec.has_config_drive())
     wanted.spec.password_hash = predecessor.instance.spec.password_hash;
   TRY(ChooseDefaults(context, wanted));
@@ -98,7 +102,7 @@ Result<Instance> ReplaceWithFreshDisks(Context& context, const Request& request,
   return TRY(MakeInstance(context, rebuild, request.warnings)).instance;
 }
 
-Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance& wanted,
+Result<void> ChangeInPlace(Context& context, const Instance& is, const WantedInstance& wanted,
                            const std::vector<Difference>& differences) {
   store::Store& store = context.store;
   TRY(store.instances.Lock(is));
@@ -117,8 +121,61 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   return {};
 }
 
+bool CanRestart(const Instance& is, const WantedInstance& wanted,
+                const std::vector<Difference>& differences) {
+  const auto is_possible = [](const Difference& one) { return one.in_place || IsForRestart(one); };
+  return !is.leased && !wanted.leased && std::ranges::all_of(differences, is_possible) &&
+         CanKeepDisks(is, wanted);
+}
+
+/// The same sizes in other words need no restart. kInvalid if a disk would shrink.
+Result<void> CompareDiskSizes(Context& context, const Instance& is, const InstanceSpec& wanted,
+                              std::vector<Difference>& differences) {
+  const auto is_of_disks = [](const Difference& one) {
+    return one.field == "disk" || one.field == "spare_disk";
+  };
+  if (std::ranges::none_of(differences, is_of_disks) ||
+      GrowsDisks(TRY(WishFor(context, is, wanted))))
+    return {};
+  for (Difference& difference : differences) difference.in_place |= is_of_disks(difference);
+  return {};
+}
+
+/// Returns `wanted` without what has to wait for its restart.
+WantedInstance PartBeforeRestart(const Instance& is, WantedInstance wanted,
+                                 const std::vector<Difference>& differences) {
+  wanted.spec.placed_on = is.spec.placed_on;
+  wanted.spec.image_names.clear();
+  if (std::ranges::contains(differences, "network", &Difference::field))
+    wanted.spec.interfaces = is.spec.interfaces;
+  return wanted;
+}
+
+/// Makes a change whose verdict is kInPlace or kRestart.
+Result<void> ChangeKeepingDisks(Context& context, const Request& request, const Instance& is,
+                                const WantedInstance& wanted, ChangeView& change) {
+  const std::int64_t lifetime = LifetimeOf(wanted);
+  change.loses_disks =
+      HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
+  if (change.loses_disks) TRY(CheckMayLoseDisks(request, "delete_after", "is less than a minute"));
+  if (wanted.leased && !is.leased) {
+    change.loses_disks = true;
+    TRY(CheckMayLoseDisks(request, "lease", "deletes the instance unless it is renewed"));
+  }
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    if (change.verdict == ChangeVerdict::kInPlace)
+      return ChangeInPlace(within, is, wanted, change.differences);
+    TRY(ChangeInPlace(within, is, PartBeforeRestart(is, wanted, change.differences),
+                      change.differences));
+    return RequestRestart(within, TRY(within.store.instances.Find(is.uuid)), wanted.spec, change,
+                          request.warnings);
+  }));
+  WarnOfSources(context, is.uuid, request.warnings);
+  return {};
+}
+
 Result<ChangeView> ChangeTo(Context& context, const Request& request, const Instance& instance,
-                            Instance wanted) {
+                            WantedInstance wanted) {
   TRY(TakeScheduleFrom(request.body, instance.snapshots, wanted));
   TRY(FitToArchitecture(context.architecture, wanted));
   TRY(FindNetworks(context, wanted.spec));
@@ -128,6 +185,10 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   // now.
   const Instance is = AsRequested(instance);
   std::vector<InterfaceSpec> ways_in = wanted.spec.interfaces;
+  for (const InterfaceSpec& nic : ways_in) {
+    for (const PortSpec& port : nic.published)
+      TRY(port.CheckCanInherit(PublishedPortsOf(instance.interfaces)));
+  }
   for (const std::size_t i : KeepRestrictions(instance.interfaces, ways_in)) {
     if (!ways_in[i].open_ports) return PortsAreMissing(fmt::format("network[{}].open_ports", i));
   }
@@ -143,26 +204,25 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
 
   CompareDeadline(context, request, is, differences);
+  const bool can_restart = CanRestart(is, wanted, differences);
+  const bool may_restart = can_restart && TRY(ReadField<bool>(request.body, "restart"));
+  if (may_restart) TRY(CompareDiskSizes(context, is, wanted.spec, differences));
   ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
-  if (change.verdict == ChangeVerdict::kInPlace) {
-    const std::int64_t lifetime = LifetimeOf(wanted);
-    change.loses_disks =
-        HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
-    if (change.loses_disks)
-      TRY(CheckMayLoseDisks(request, "delete_after", "is less than a minute"));
-    if (wanted.leased && !instance.leased) {
-      change.loses_disks = true;
-      TRY(CheckMayLoseDisks(request, "lease", "deletes the instance unless it is renewed"));
-    }
-    TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
-      return ChangeInPlace(within, instance, wanted, change.differences);
-    }));
-    WarnOfSources(context, instance.uuid, request.warnings);
+  if (change.verdict == ChangeVerdict::kReplace && may_restart)
+    change.verdict = ChangeVerdict::kRestart;
+  if (change.verdict == ChangeVerdict::kInPlace || change.verdict == ChangeVerdict::kRestart) {
+    TRY(ChangeKeepingDisks(context, request, is, wanted, change));
   } else if (change.verdict == ChangeVerdict::kReplace) {
     change.loses_disks = true;
-    TRY(CheckMayReplace(change, request.body));
+    auto allowed = CheckMayReplace(change, request.body);
+    if (!allowed && can_restart) allowed.error().message += ", or restart to keep them";
+    TRY(std::move(allowed));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
-    if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));
+    if (!has_other_disks) {
+      TRY(ResolveBases(context, request, wanted, {instance}));
+      // An instance of an older release keeps its BIOS, as in a rebuild.
+      if (!is.spec.uefi && !is.spec.detects_firmware) wanted.spec.detects_firmware = false;
+    }
     const Instance successor =
         TRY(ReplaceWithFreshDisks(context, request, {instance, change}, std::move(wanted)));
     WarnOfSources(context, successor.uuid, request.warnings);
@@ -188,6 +248,7 @@ Result<json> RebuildRequest(const json& body, const Succession& succession) {
     whole.disks.at(*succession.named_anew).base =
         TRY(ReadField<std::optional<std::string>>(body, "image"));
   json request = ToApi(whole);
+  if (old.spec.detects_firmware) request.erase("uefi");  // The image may be another one.
   for (const char* const field : {"cpus", "memory"}) {
     if (IsGiven(body, field)) request[field] = body[field];
   }
@@ -203,7 +264,7 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
   ChangeView change;
   const auto done = [&]() -> Result<void> {
-    const Instance wanted = TRY(ParseInstanceRequest(
+    const WantedInstance wanted = TRY(ParseInstanceRequest(
         TRY(InNamespace(request.body, instance.spec.name_space)), request.caller));
     if (wanted.spec.name != instance.spec.name) return WrongField("name", "cannot be changed");
     TRY(CheckNewValues(instance, wanted));
@@ -220,17 +281,14 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance) {
   TRY(CheckIsInNoGroup(instance));
-  const Instance is = AsRequested(instance);
   Succession succession{.predecessor = instance, .is_rebuild = true};
   if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image"))) {
     succession.named_anew = DiskForImage(context, request, instance, *image);
     TRY(WarnIfNamedSnapshot(context, request, instance, *image));
   }
-  Instance wanted =
+  WantedInstance wanted =
       TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));
-  wanted.spec.interfaces = is.spec.interfaces;
-  wanted.spec.lifetime_s = LifetimeOf(instance);
-  wanted.snapshots = instance.snapshots;
+  CarryOver(instance, wanted);
   TRY(CheckMayBeRebuilt(instance));
   if (auto found = ResolveBases(context, request, wanted, succession); !found) {
     const auto snapshot = FindNamedSnapshot(context, instance, TextAt(request.body, "image"));
@@ -249,10 +307,13 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
 
 Result<void> CheckMayBeRebuilt(const Instance& instance) {
   TRY(CheckIsInNoGroup(instance));
+  // Clients repeat a request after kNotReady, which would never end.
+  if (IsEnding(instance.state))
+    return Fail(Code::kConflict, "instance {} has already been replaced or deleted", instance.uuid);
   return instance.state == InstanceState::kError ? Result<void>() : CheckIsCreated(instance);
 }
 
-ChangeView AsReplacement(const Instance& instance, const Instance& wanted) {
+ChangeView AsReplacement(const Instance& instance, const WantedInstance& wanted) {
   return {.verdict = ChangeVerdict::kReplace,
           .uuid = instance.uuid.value,
           .differences = Compare(AsRequested(instance), wanted, ImageNames::kFollowed),

@@ -7,9 +7,10 @@
 
 namespace sf::control {
 
-// An instance outside a group is changed in one of two ways. Some fields change in place. For all
-// others a successor takes its name and its interfaces, in one transaction. The successor is built
-// when the old guest has stopped, and the old disks stay for an undo.
+// An instance outside a group is changed in one of three ways. Some fields change in place, and
+// some by a restart: see restart.h. For all others a successor takes its name and its interfaces,
+// in one transaction. The successor is built when the old guest has stopped, and the old disks stay
+// for an undo.
 
 /// Makes `instance` match a whole request, in place if that is possible.
 Result<ChangeView> ChangeInstance(Context& context, const Request& request,
@@ -25,10 +26,10 @@ struct RebuiltInstance {
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance);
 
-/// Returns kConflict for the member of a group, and kNotReady while an instance starts or ends.
+/// Returns kConflict for a group's member or an ended instance, and kNotReady while it starts.
 Result<void> CheckMayBeRebuilt(const Instance& instance);
 
 /// Describes the replacement of `instance` by `wanted`, even if nothing differs.
-ChangeView AsReplacement(const Instance& instance, const Instance& wanted);
+ChangeView AsReplacement(const Instance& instance, const WantedInstance& wanted);
 
 }  // namespace sf::control

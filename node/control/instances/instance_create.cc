@@ -31,7 +31,7 @@ Result<void> CheckImagesAreMeant(Context& context, const Caller& caller, const I
   return {};
 }
 
-Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
+Result<void> LookUp(Context& context, const Caller& caller, WantedInstance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
   TRY(ChooseDefaults(context, wanted));
   TRY(FindNetworks(context, wanted.spec));
@@ -40,8 +40,8 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
 
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
-  Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
-  TRY(CheckNewValues(Instance(), parsed));
+  WantedInstance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
+  TRY(CheckNewValues(WantedInstance(), parsed));
   TRY(TakeScheduleFrom(request.body, std::nullopt, parsed));
   // Only the original's long request may omit the ports, or repeat a name, as its clients do.
   const bool is_short = !TextAt(request.body, "image").empty();
@@ -55,7 +55,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
   const std::size_t earlier_warnings = request.warnings.size();
   const auto make = [&](Context& within) -> Result<void> {
     request.warnings.resize(earlier_warnings);  // A transaction may be repeated.
-    Instance wanted = parsed;
+    WantedInstance wanted = parsed;
     TRY(LookUp(within, request.caller, wanted));
     TRY(CheckJobsNetworkIsIsolated(within, wanted.spec));
     TRY(CheckImagesAreMeant(within, request.caller, wanted.spec));
@@ -74,7 +74,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
 
 }  // namespace
 
-Result<void> ChooseDefaults(const Context& context, Instance& wanted) {
+Result<void> ChooseDefaults(const Context& context, WantedInstance& wanted) {
   TRY(FitToArchitecture(context.architecture, wanted));
   InstanceSpec& spec = wanted.spec;
   if (spec.agent == true && !context.gives_agent) {
@@ -87,9 +87,9 @@ Result<void> ChooseDefaults(const Context& context, Instance& wanted) {
   return {};
 }
 
-Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
-                                  const Caller& caller) {
-  Instance wanted = TRY(ParseInstanceRequest(body, caller));
+Result<WantedInstance> DescribeInstance(Context& context, const nlohmann::json& body,
+                                        const Caller& caller) {
+  WantedInstance wanted = TRY(ParseInstanceRequest(body, caller));
   TRY(LookUp(context, caller, wanted));
   return wanted;
 }
@@ -106,7 +106,7 @@ Result<void> Expose(Context& context, const InstanceId& id, std::vector<Interfac
     for (const PublishedPort& port : present[i].published) {
       const auto keeps_it = [&port](const PortSpec& spec) { return spec.Keeps(port); };
       if (std::ranges::none_of(wanted[i].published, keeps_it))
-        TRY(interfaces.Unpublish(present[i].uuid, port.port));
+        TRY(interfaces.Unpublish(present[i].uuid, port.range()));
     }
   }
   for (std::size_t i = 0; i < present.size(); ++i) {
@@ -128,7 +128,6 @@ Result<void> Expose(Context& context, const InstanceId& id, std::vector<Interfac
 // keeps the groups.
 void WakeFor(const Context& context, const Instance& instance) {
   context.wake(instance.node);
-  if (!instance.undo.node.empty()) context.wake(instance.undo.node);
   if (!instance.interfaces.empty() || !instance.member.group.empty()) WakeHolder(context);
 }
 
@@ -147,8 +146,8 @@ Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
   return std::unexpected(InTermsOf(request.body, placed.error()));
 }
 
-Result<void> DeleteInstance(Context& context, const Instance& instance) {
-  TRY(context.store.instances.RequestDelete(instance.uuid));
+Result<void> DeleteInstance(Context& context, const Instance& instance, OldDisks disks) {
+  TRY(context.store.instances.RequestDelete(instance.uuid, disks));
   WakeFor(context, instance);
   return {};
 }

@@ -12,11 +12,11 @@
 namespace sf::control {
 
 /// Chooses the settings that the request for a new instance has left open.
-Result<void> ChooseDefaults(const Context& context, Instance& wanted);
+Result<void> ChooseDefaults(const Context& context, WantedInstance& wanted);
 
 /// Returns the instance for the body of a POST /instances, with its images and networks looked up.
-Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
-                                  const Caller& caller);
+Result<WantedInstance> DescribeInstance(Context& context, const nlohmann::json& body,
+                                        const Caller& caller);
 
 /// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
 Result<void> Expose(Context& context, const InstanceId& id, std::vector<InterfaceSpec> wanted);
@@ -35,7 +35,7 @@ Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
                                       const Repeatable& repeatable = {});
 
 /// Asks the instance's node to remove it.
-Result<void> DeleteInstance(Context& context, const Instance& instance);
+Result<void> DeleteInstance(Context& context, const Instance& instance, OldDisks disks);
 
 /// Deletes `instance` as if its node had finished. Use it only in a transaction that is rolled
 /// back.

@@ -15,6 +15,7 @@
 #include "node/control/instances/clone_fields.h"
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/kept_disks.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
 #include "node/control/instances/not_restored.h"
@@ -25,43 +26,39 @@
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 #include "node/types/lab_owner.h"
+#include "node/types/tags.h"
 
 namespace sf::control {
 namespace {
 
 /// Returns the guest of `then` without a predecessor, and not yet reachable from outside.
-Result<Instance> AsReturningGuest(const Context& context, const Instance& then,
-                                  const std::string& name) {
+Result<WantedInstance> AsReturningGuest(const Context& context, const Instance& then,
+                                        const std::string& name) {
   TRY(CheckInstanceName(name, "name"));
-  Instance wanted = AsEarlierGuest(context, then, then);
+  WantedInstance wanted = AsEarlierGuest(context, then, then);
   wanted.leased = false;
   InstanceSpec& spec = wanted.spec;
   spec.name = name;
   spec.lifetime_s = 0;
   spec.placed_on.reset();
-  for (InterfaceSpec& nic : spec.interfaces) {
-    nic.floating = false;
-    nic.open_ports.reset();
-    nic.floating_from.reset();
-    nic.published.clear();
-  }
+  for (InterfaceSpec& nic : spec.interfaces) nic.ingress() = {};
   return wanted;
 }
 
-void LeaveLabFile(Instance& wanted) {
+void LeaveLabFile(WantedInstance& wanted) {
   if (wanted.metadata.contains(kLabOwner)) wanted.metadata.erase(kLabOwner);
 }
 
-void WarnOfLabFile(const Instance& wanted, Warnings& warnings) {
+void WarnOfLabFile(const WantedInstance& wanted, Warnings& warnings) {
   if (!wanted.metadata.contains(kLabOwner)) return;
   warnings.push_back(
       fmt::format("{} belongs to the lab file {:.100} again; sf apply deletes its disks unless the "
-                  "file lists it with the settings of the snapshot, so check with --dry-run",
+                  "file lists it with the restored settings, so check with --dry-run",
                   wanted.spec.name, TextAt(wanted.metadata, kLabOwner)));
 }
 
 /// The guest's network settings name the MAC address, and `sf apply` would choose a new one.
-std::string HowToAddInterface(const Instance& wanted, const InterfaceSpec& nic) {
+std::string HowToAddInterface(const WantedInstance& wanted, const InterfaceSpec& nic) {
   const std::string name = ReferenceTo(wanted.spec.name_space.value, wanted.spec.name);
   if (wanted.metadata.contains(kLabOwner)) {
     return fmt::format(
@@ -74,7 +71,7 @@ std::string HowToAddInterface(const Instance& wanted, const InterfaceSpec& nic) 
 }
 
 /// No other network takes the place of a deleted one, because it might isolate the guest less.
-Result<void> DropDeletedNetworks(Context& context, Instance& wanted, Warnings& warnings) {
+Result<void> DropDeletedNetworks(Context& context, WantedInstance& wanted, Warnings& warnings) {
   InstanceSpec& spec = wanted.spec;
   for (const InterfaceSpec& nic : std::exchange(spec.interfaces, {})) {
     const auto found = TRY(context.store.networks.List({.uuid = nic.network}));
@@ -132,21 +129,23 @@ Record CopyFields(const Record& source, const Fields& fields) {
   return copy;
 }
 
-Instance CopyForClone(const Instance& source) {
-  Instance clone;
+WantedInstance CopyForClone(const WantedInstance& source) {
+  WantedInstance clone;
   clone.spec = CopyFields(source.spec, kClonedOfSpec);
   for (const InterfaceSpec& nic : source.spec.interfaces)
     clone.spec.interfaces.push_back(CopyFields(nic, kClonedOfInterface));
   clone.disks = source.disks;
   clone.metadata = source.metadata;
+  // Commands and playbooks select by tags, and are meant for the source.
+  clone.metadata.erase(kTagsKey);
   LeaveLabFile(clone);
   return clone;
 }
 
-Result<Instance> DescribeClone(Context& context, const Request& request,
-                               const NamedSnapshot& snapshot, const SnapshotClone& asked) {
+Result<WantedInstance> DescribeClone(Context& context, const Request& request,
+                                     const Instance& source, const SnapshotClone& asked) {
   TRY(CheckInstanceName(asked.name, "name"));
-  Instance wanted = CopyForClone(AsEarlierGuest(context, snapshot.instance, snapshot.instance));
+  WantedInstance wanted = CopyForClone(AsEarlierGuest(context, source, source));
   InstanceSpec& spec = wanted.spec;
   spec.name = asked.name;
   spec.lifetime_s = asked.delete_after_s;
@@ -178,43 +177,34 @@ Result<Instance> CommitWithWarnings(Context& context, Warnings& warnings,
   });
 }
 
-}  // namespace
+/// Finds the disks for `wanted`, and fits it to them.
+using FindOrigin = std::function<Result<Origin>(Context&, WantedInstance& wanted)>;
 
-Result<Instance> RestoreDeletedInstance(Context& context, const Request& request,
-                                        const NamedSnapshot& snapshot,
-                                        const SnapshotRestore& asked) {
-  const Instance& then = snapshot.instance;
+Result<Instance> BringBack(Context& context, const Request& request, const Instance& then,
+                           const std::optional<std::string>& name, const FindOrigin& find_origin) {
   Warnings& warnings = request.warnings;
-  if (snapshot.is_from_older_release())
-    warnings.emplace_back(
-        "its metadata is not restored: the snapshot was taken by an older release");
   return CommitWithWarnings(context, warnings, [&](Context& within) -> Result<Instance> {
-    Instance wanted = TRY(AsReturningGuest(within, then, asked.name.value_or(then.spec.name)));
-    wanted.power_wanted = !asked.stopped;
+    WantedInstance wanted = TRY(AsReturningGuest(within, then, name.value_or(then.spec.name)));
     if (wanted.spec.name != then.spec.name) LeaveLabFile(wanted);
     WarnOfLabFile(wanted, warnings);
-    TRY(within.store.named_snapshots.LockLineage(snapshot));
+    TRY(within.store.lineages.Lock(then));
     TRY(CheckIsGone(within, then, wanted.spec));
-    TRY(within.store.named_snapshots.ForgetLastWaysIn(snapshot));
-    const SameGuest guest{then};
-    const FromSnapshot origin = TRY(UseSnapshot(within, request, snapshot, guest, asked, wanted));
+    const Origin origin = TRY(find_origin(within, wanted));
     TRY(DropDeletedNetworks(within, wanted, warnings));
-    const NewInstance restore{wanted, origin, guest};
+    const NewInstance restore{wanted, origin, SameGuest{then}};
     return TRY(MakeInstance(within, restore, warnings)).instance;
   });
 }
 
-Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
-                                     const NamedSnapshot& snapshot, const SnapshotClone& asked,
-                                     const Repeatable& repeatable) {
-  WarnIfNotFlushed(request, snapshot);
-  Instance clone = TRY(DescribeClone(context, request, snapshot, asked));
-  const FromSnapshot origin =
-      TRY(UseSnapshot(context, request, snapshot, NewGuest(), asked, clone));
+Result<PlacedInstance> Clone(Context& context, const Request& request, const Instance& source,
+                             const SnapshotClone& asked, const Repeatable& repeatable,
+                             const FindOrigin& find_origin) {
+  WantedInstance clone = TRY(DescribeClone(context, request, source, asked));
+  const Origin origin = TRY(find_origin(context, clone));
   PlacedInstance placed;
   if (asked.password) placed.password = TRY(GivePassword(clone.spec));
   const auto create = [&](Context& within) -> Result<Instance> {
-    Instance wanted = clone;
+    WantedInstance wanted = clone;
     TRY(FindNetworks(within, wanted.spec));
     TRY(CheckMayChooseMacs(within, request.caller, wanted.spec));
     NewInstance copy{wanted, origin, NewGuest()};
@@ -227,6 +217,60 @@ Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
     return {};
   }));
   return placed;
+}
+
+}  // namespace
+
+Result<Instance> RestoreDeletedInstance(Context& context, const Request& request,
+                                        const NamedSnapshot& snapshot,
+                                        const SnapshotRestore& asked) {
+  if (snapshot.is_from_older_release())
+    request.warnings.emplace_back(
+        "its metadata is not restored: the snapshot was taken by an older release");
+  const auto find_origin = [&](Context& within, WantedInstance& wanted) -> Result<Origin> {
+    TRY(within.store.named_snapshots.Lock(snapshot));
+    wanted.power_wanted = !asked.stopped;
+    return TRY(UseSnapshot(within, request, snapshot, SameGuest{snapshot.instance}, asked, wanted));
+  };
+  return BringBack(context, request, snapshot.instance, asked.name, find_origin);
+}
+
+Result<Instance> RestoreDeletedInstance(Context& context, const Request& request,
+                                        const Instance& then, const KeptDisksRestore& asked) {
+  const auto find_origin = [&](Context& /*within*/, WantedInstance& wanted) -> Result<Origin> {
+    ApplyOverrides(asked, wanted);
+    return FromEarlierDisks{then};
+  };
+  return BringBack(context, request, then, asked.name, find_origin);
+}
+
+Result<PlacedInstance> CloneSnapshot(Context& context, const Request& request,
+                                     const NamedSnapshot& snapshot, const SnapshotClone& asked,
+                                     const Repeatable& repeatable) {
+  WarnIfNotFlushed(request, snapshot);
+  const auto find_origin = [&](Context& within, WantedInstance& wanted) -> Result<Origin> {
+    return TRY(UseSnapshot(within, request, snapshot, NewGuest(), asked, wanted));
+  };
+  return Clone(context, request, snapshot.instance, asked, repeatable, find_origin);
+}
+
+Result<PlacedInstance> CloneKeptDisks(Context& context, const Request& request,
+                                      const KeptDisks& kept, const SnapshotClone& asked,
+                                      const Repeatable& repeatable) {
+  if (asked.disk_size_gb)
+    return WrongField("disk_size", "cannot be set, because kept disks keep their size");
+  if (asked.placed_on.value_or(kept.node.value) != kept.node.value)
+    return WrongField("placed_on", "must be {}, because that node has the kept disks", kept.node);
+  const Instance source = TRY(FormerOwnerOf(context, kept));
+  const auto find_origin = [&](Context& /*within*/, WantedInstance& wanted) -> Result<Origin> {
+    ApplyOverrides(asked, wanted);
+    if (wanted.spec.windows) {
+      request.warnings.push_back(
+          fmt::format("{} gets a new TPM, because it is a clone", wanted.spec.name));
+    }
+    return FromEarlierDisks{source};
+  };
+  return Clone(context, request, source, asked, repeatable, find_origin);
 }
 
 }  // namespace sf::control

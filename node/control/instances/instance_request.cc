@@ -53,18 +53,26 @@ Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
   return disks;
 }
 
-Result<void> CheckFirmware(const InstanceSettings& settings) {
-  if (settings.secure_boot && !settings.uefi) return WrongPair("secure_boot", "requires", "uefi");
-  if (!settings.nvram_template) return {};
-  if (!settings.uefi) return WrongPair("nvram_template", "requires", "uefi");
-  const auto ref = images::ParseImageRef(*settings.nvram_template);
-  if (!ref) return Blame("nvram_template", {Code::kInvalid, ref.error().message});
+Result<void> CheckNamesFile(const char* field, const std::optional<std::string>& text) {
+  if (!text) return {};
+  const auto ref = images::ParseImageRef(*text);
+  if (!ref) return Blame(field, {Code::kInvalid, ref.error().message});
   const auto* const image = std::get_if<images::StoredImage>(&*ref);
   if (image == nullptr || (image->kind != images::StoredImage::Kind::kLabel &&
                            image->kind != images::StoredImage::Kind::kBlob)) {
-    return WrongField("nvram_template", "must be a label or sf://blob/UUID");
+    return WrongField(field, "must be a label or sf://blob/UUID");
   }
   return {};
+}
+
+Result<void> CheckFirmware(const InstanceSettings& settings) {
+  if (settings.secure_boot && !settings.uefi) return WrongPair("secure_boot", "requires", "uefi");
+  if (settings.nvram_template && !settings.uefi)
+    return WrongPair("nvram_template", "requires", "uefi");
+  if (settings.tpm_template && !settings.windows)
+    return WrongPair("tpm_template", "requires", "windows");
+  TRY(CheckNamesFile("nvram_template", settings.nvram_template));
+  return CheckNamesFile("tpm_template", settings.tpm_template);
 }
 
 Result<void> CheckSettings(const MemberCreate& request) {
@@ -92,7 +100,19 @@ Result<void> CheckSettings(const MemberCreate& request) {
   return CheckFirmware(request);
 }
 
-/// Sorts the models, so that equal requests get equal lists.
+/// Only the short form has defaults for these fields.
+Result<void> CheckHasSize(const json& long_form) {
+  if (!IsGiven(long_form, "disk") && (!IsGiven(long_form, "cpus") || !IsGiven(long_form, "memory")))
+    return MissingField("image", "; specify one, or specify cpus, memory and disk");
+  for (const char* const field : {"cpus", "memory", "disk"}) {
+    if (!IsGiven(long_form, field))
+      return MissingField(field, "; it is required unless you specify an image");
+  }
+  return {};
+}
+
+}  // namespace
+
 Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>& typed) {
   std::vector<std::string> models;
   for (const std::string& text : typed) {
@@ -108,19 +128,6 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
   std::ranges::sort(models);
   return models;
 }
-
-/// Only the short form has defaults for these fields.
-Result<void> CheckHasSize(const json& long_form) {
-  if (!IsGiven(long_form, "disk") && (!IsGiven(long_form, "cpus") || !IsGiven(long_form, "memory")))
-    return MissingField("image", "; specify one, or specify cpus, memory and disk");
-  for (const char* const field : {"cpus", "memory", "disk"}) {
-    if (!IsGiven(long_form, field))
-      return MissingField(field, "; it is required unless you specify an image");
-  }
-  return {};
-}
-
-}  // namespace
 
 Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std::string& where) {
   InterfaceSpec spec;
@@ -146,7 +153,7 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
   return spec;
 }
 
-Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
+Result<WantedInstance> ParseInstanceRequest(const json& body, const Caller& caller) {
   const json long_form = TRY(InLongForm(body));
   const auto request = TRY(ReadRequest<InstanceCreate>(long_form));
   TRY(CheckInstanceName(request.name, "name"));
@@ -159,12 +166,13 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   TRY(CheckSettings(request));
   TRY(CheckAllMetadata(request.metadata, CheckInstanceMetadata));
 
-  Instance instance;
+  WantedInstance instance;
   InstanceSpec& spec = instance.spec;
   static_cast<InstanceSettings&>(spec) = static_cast<const InstanceSettings&>(request);
   spec.name = request.name;
   spec.name_space = name_space;
   spec.disks = request.disks;
+  spec.detects_firmware = !IsGiven(long_form, "uefi");
   spec.devices = TRY(ReadDeviceModels(request.devices));
   if (request.placed_on) spec.placed_on = NodeId(*request.placed_on);
   spec.lifetime_s = request.delete_after_s;
@@ -183,7 +191,7 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   return instance;
 }
 
-Result<void> CheckNewValues(const Instance& before, const Instance& wanted) {
+Result<void> CheckNewValues(const WantedInstance& before, const WantedInstance& wanted) {
   const InstanceSpec& old = before.spec;
   const InstanceSpec& spec = wanted.spec;
   for (const auto& [name, field] :

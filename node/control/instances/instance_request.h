@@ -11,14 +11,17 @@
 
 namespace sf::control {
 
-/// Converts the body of POST /instances to an instance without node, ports and UUID. Checks all
+/// Converts the body of POST /instances to the instance that it asks for. Checks all
 /// that is possible without the database, so the networks of its interfaces are only names.
 /// kInvalid names the field of the long form. kNotFound: the caller may not use the namespace.
-Result<Instance> ParseInstanceRequest(const nlohmann::json& body, const Caller& caller);
+Result<WantedInstance> ParseInstanceRequest(const nlohmann::json& body, const Caller& caller);
 
 /// Makes the checks that earlier releases lacked, but only for the values in which `wanted` differs
 /// from `before`. So an instance or a group keeps what it has.
-Result<void> CheckNewValues(const Instance& before, const Instance& wanted);
+Result<void> CheckNewValues(const WantedInstance& before, const WantedInstance& wanted);
+
+/// Checks the `devices` of a request, and sorts them, so that equal requests get equal lists.
+Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>& typed);
 
 /// Checks one interface, which errors call `where`. Does not look up its network.
 Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std::string& where);

@@ -17,6 +17,7 @@
 #include "node/base/text_encoding.h"
 #include "node/control/access/added_ssh_keys.h"
 #include "node/control/instances/agent_operations.h"
+#include "node/control/instances/kept_disks.h"
 #include "node/store/instances/ssh_keys.h"
 #include "node/types/error.h"
 #include "node/types/lab_owner.h"
@@ -140,8 +141,10 @@ Result<void> WarnOfEarlierDisks(Context& context, const Request& request,
   for (const Snapshot& snapshot : TRY(context.store.snapshots.List(instance)))
     snapshots.push_back(snapshot.blob.value);
   WarnOfEach(request, "restoring or cloning these snapshots may bring the key back", snapshots);
-  if (!instance.undo.instance.empty())
-    request.warnings.emplace_back("undoing the last rebuild may bring the key back");
+  if (!TRY(SearchKeptDisks(context, request.caller, {instance.spec.name_space},
+                           instance.uuid.value))
+           .empty())
+    request.warnings.emplace_back("an undo, or a restore of kept disks, may bring the key back");
   return {};
 }
 
@@ -160,11 +163,6 @@ void WarnOfOwnSettings(const Request& request, const Instance& instance, const K
     request.warnings.push_back(fmt::format(
         "also remove the key from the lab file {:.100}, or sf apply will try to rebuild {} with it",
         TextAt(instance.metadata, kLabOwner), spec.name));
-  }
-  if (spec.has_config_drive() && instance.was_built()) {
-    request.warnings.emplace_back(
-        "the config drive keeps the key until a rebuild; a guest without cloud-init may install "
-        "it again at its next boot");
   }
 }
 
@@ -215,6 +213,7 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
       TRY(store::RecordSshKeyOnDisk(context.store.database, LineageOf(instance), digest));
     TRY(store::RecordRemainingSshKeys(context.store.database, context.store.events, instance,
                                       keys.RemoveFrom(given)));
+    context.wake(instance.node);  // It rewrites the config drive.
   }
   WarnOfOwnSettings(request, instance, keys);
   TRY(WarnOfEarlierDisks(context, request, instance));

@@ -8,7 +8,8 @@
 
 namespace sf::control {
 
-/// Has the instance deleted after `seconds` from now. 0 removes the deadline.
+/// Has the instance deleted after `seconds` from now. 0 removes the deadline. kConflict if its lab
+/// file would delete it earlier.
 Result<Instance> SetDeadline(Context& context, const InstanceId& id, std::int64_t seconds);
 
 Result<void> RenewLease(Context& context, const InstanceId& id);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <ctime>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "node/base/line_end.h"
@@ -15,6 +16,7 @@
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/disk_snapshots.h"
 #include "node/control/instances/instance_create.h"
+#include "node/control/references.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 
@@ -24,18 +26,21 @@ namespace {
 using InstancesByLineage = std::map<InstanceId, Instance>;
 
 /// `now` is null if the instance is deleted.
-NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* now) {
+NamedSnapshotView ViewOfSnapshot(const Context& context, const ReplicaGoal& goal,
+                                 const NamedSnapshot& snapshot, const Instance* now) {
   const Instance& then = snapshot.instance;
   NamedSnapshotView view;
   view.name = snapshot.name;
   view.artifact_uuid = snapshot.artifact.value;
   view.instance_uuid = then.uuid.value;
   view.state = FromName<SnapshotState>(snapshot.state).value_or(SnapshotState::kError);
-  if (!snapshot.error_message.empty()) view.error_message = snapshot.error_message;
+  if (std::string why = WhyNotRestorable(context, snapshot); !why.empty())
+    view.error_message = std::move(why);
   view.created_at = snapshot.created_at;
   view.has_run_since = now == nullptr || snapshot.HasRunSince(*now);
-  view.is_scheduled = snapshot.is_scheduled;
-  view.is_in_series = snapshot.series != Series::kNone;
+  view.is_scheduled = snapshot.is_scheduled();
+  view.is_in_series = snapshot.is_in_series();
+  view.is_replicated = snapshot.IsReplicated(goal);
   view.instance_name = (now != nullptr ? *now : then).spec.name;
   view.name_space = then.spec.name_space.value;
   if (now != nullptr && !IsEnding(now->state)) view.current_instance_uuid = now->uuid.value;
@@ -43,12 +48,11 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* 
   view.transfer = {snapshot.transfer_bytes, snapshot.transfer_total_bytes};
   view.has_nvram = snapshot.parts.contains(kNvramDevice);
   view.has_tpm = snapshot.parts.contains(kTpmDevice);
+  if (view.has_nvram) view.nvram_blob_uuid = snapshot.parts.at(kNvramDevice).uuid.value;
+  if (view.has_tpm) view.tpm_blob_uuid = snapshot.parts.at(kTpmDevice).uuid.value;
   view.copied_bytes = snapshot.copied_bytes;
   view.total_bytes = snapshot.total_bytes;
-  for (const auto& [device, blob] : snapshot.parts) {
-    view.size += blob.size;
-    if (blob.is_missing) view.error_message = kMissingFile;
-  }
+  for (const auto& [device, blob] : snapshot.parts) view.size += blob.size;
   for (const auto& [device, blob] : snapshot.bases) view.base_size += blob.size;
   for (const InstanceDisk& disk : then.disks) {
     const auto part = snapshot.parts.find(disk.device);
@@ -56,6 +60,51 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* 
       view.disks.push_back({disk.device, part->second.uuid.value, part->second.virtual_size});
   }
   return view;
+}
+
+/// Holds what a search chooses from.
+struct Candidates {
+  std::vector<NamedSnapshot> snapshots;
+  InstancesByLineage living;
+};
+
+/// Adds the snapshots of `owner`, and their instances. With `ref`, it reads only the named
+/// snapshots of instances that have or had that name or UUID.
+Result<void> AddCandidates(Context& context, const std::optional<NamespaceId>& owner,
+                           const std::optional<std::string>& ref, bool with_unnamed,
+                           Candidates& found) {
+  const auto add_living = [&found](const std::vector<Instance>& instances) {
+    for (const Instance& one : instances) {
+      if (!IsEnding(one.state)) found.living[LineageOf(one)] = one;
+    }
+  };
+  store::NamedSnapshotFilter filter{.name_space = owner};
+  if (ref) {
+    const auto instances = TRY(context.store.instances.List(
+        IsUuid(*ref) ? store::InstanceFilter{.name_space = owner, .uuid = InstanceId(*ref)}
+                     : store::InstanceFilter{.name_space = owner, .name = ref}));
+    add_living(instances);
+    std::vector<InstanceId> lineages = TRY(context.store.named_snapshots.LineagesOf(owner, *ref));
+    for (const Instance& one : instances) lineages.push_back(LineageOf(one));
+    filter.lineages = std::move(lineages);
+  }
+  const auto named = TRY(context.store.named_snapshots.Select(filter));
+  auto snapshots =
+      with_unnamed ? TRY(UnnamedSnapshots(context, owner, named)) : std::vector<NamedSnapshot>();
+  snapshots.append_range(named);
+  // An instance may have come back under another name.
+  std::set<InstanceId> missing;
+  for (const NamedSnapshot& one : snapshots) {
+    if (!found.living.contains(LineageOf(one.instance))) missing.insert(LineageOf(one.instance));
+  }
+  if (missing.size() == 1) {
+    add_living(
+        TRY(context.store.instances.List({.name_space = owner, .lineage = *missing.begin()})));
+  } else if (!missing.empty()) {
+    add_living(TRY(context.store.instances.List({.name_space = owner})));
+  }
+  std::ranges::move(snapshots, std::back_inserter(found.snapshots));
+  return {};
 }
 
 Result<InstancesByLineage> MatchUuid(Context& context, const InstanceId& uuid,
@@ -128,6 +177,11 @@ Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::str
 
 }  // namespace
 
+std::string WhyNotRestorable(const Context& context, const NamedSnapshot& snapshot) {
+  const auto cluster = context.cluster();
+  return snapshot.WhyNotRestorable([&](const NodeId& node) { return Answers(*cluster, node); });
+}
+
 Result<std::vector<std::string>> DevicesOfSnapshot(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
   std::vector<std::string> devices;
@@ -136,7 +190,9 @@ Result<std::vector<std::string>> DevicesOfSnapshot(const Instance& instance) {
   }
   if (devices.empty()) return Fail(Code::kConflict, "{} has only CDs, and no disk", spec.name);
   if (AsGiven(spec.architecture, spec).uefi) devices.emplace_back(kNvramDevice);
-  if (spec.windows && !MayRun(instance)) devices.emplace_back(kTpmDevice);
+  // libvirt creates a new TPM at the first start.
+  const bool awaits_tpm = instance.has_never_run() && spec.restored && spec.restored->tpm.empty();
+  if (spec.windows && !awaits_tpm) devices.emplace_back(kTpmDevice);
   return devices;
 }
 
@@ -150,8 +206,7 @@ Result<void> RequestNamedSnapshot(Context& context, const Instance& instance,
   return {};
 }
 
-Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& request,
-                                            const Instance& instance,
+Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Instance& instance,
                                             const NamedSnapshotCreate& asked) {
   if (!IsName(asked.name)) {
     return WrongField("name",
@@ -160,61 +215,51 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
   }
   TRY(CheckIsCreated(instance));
   TRY(RequestNamedSnapshot(context, instance, asked.name, Series::kNone));
-  const InstanceSpec& spec = instance.spec;
-  if (spec.windows && MayRun(instance)) {
-    request.warnings.push_back(
-        fmt::format("the snapshot does not include the TPM, because {} is running; stop it first "
-                    "if its disks are encrypted",
-                    spec.name));
-  }
-  return ViewOfSnapshot(TRY(FindNamedSnapshot(context, instance, asked.name)), &instance);
+  return ViewOfSnapshot(context, TRY(context.store.named_snapshots.ReadGoal()),
+                        TRY(FindNamedSnapshot(context, instance, asked.name)), &instance);
 }
 
 Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
                                                           const Instance& instance) {
   Instance now = instance;
   if (IsEnding(now.state)) now = TRY(FindCurrentInstance(context, instance)).value_or(instance);
+  const ReplicaGoal goal = TRY(context.store.named_snapshots.ReadGoal());
   std::vector<NamedSnapshotView> views;
   for (const NamedSnapshot& snapshot : TRY(context.store.named_snapshots.List(instance)))
-    views.push_back(ViewOfSnapshot(snapshot, &now));
+    views.push_back(ViewOfSnapshot(context, goal, snapshot, &now));
   return views;
 }
 
 Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(
     Context& context, const Caller& caller, const std::vector<std::optional<NamespaceId>>& owners,
     const NamedSnapshotQuery& query) {
-  std::vector<NamedSnapshot> snapshots;
-  InstancesByLineage living;
-  for (const std::optional<NamespaceId>& owner : owners) {
-    auto named = TRY(context.store.named_snapshots.Select({.name_space = owner}));
-    if (query.unnamed)
-      std::ranges::move(TRY(UnnamedSnapshots(context, owner, named)),
-                        std::back_inserter(snapshots));
-    std::ranges::move(named, std::back_inserter(snapshots));
-    for (const Instance& one : TRY(context.store.instances.List({.name_space = owner}))) {
-      if (!IsEnding(one.state)) living[LineageOf(one)] = one;
-    }
-  }
+  const std::optional<std::string> ref =
+      query.instance ? std::optional(WithoutBlankEnd(*query.instance)) : std::nullopt;
+  Candidates found;
+  for (const std::optional<NamespaceId>& owner : owners)
+    TRY(AddCandidates(context, owner, ref, query.unnamed, found));
+  auto& [snapshots, living] = found;
   std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::created_at);
-  if (query.instance) {
-    const std::string ref = WithoutBlankEnd(*query.instance);
+  if (ref) {
     InstancesByLineage matches;
-    if (IsUuid(ref)) {
-      matches = TRY(MatchUuid(context, InstanceId(ref), owners, snapshots));
+    if (IsUuid(*ref)) {
+      matches = TRY(MatchUuid(context, InstanceId(*ref), owners, snapshots));
     } else {
-      if (query.having) matches = MatchNameHaving(caller, ref, *query.having, living, snapshots);
-      if (matches.empty()) matches = MatchName(caller, ref, living, snapshots);
+      if (query.having) matches = MatchNameHaving(caller, *ref, *query.having, living, snapshots);
+      if (matches.empty()) matches = MatchName(caller, *ref, living, snapshots);
     }
-    const InstanceId lineage = TRY(OnlyLineage(matches, ref));
+    const InstanceId lineage = TRY(OnlyLineage(matches, *ref));
     std::erase_if(snapshots,
                   [&](const NamedSnapshot& one) { return LineageOf(one.instance) != lineage; });
     std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::position);
   }
+  const ReplicaGoal goal = TRY(context.store.named_snapshots.ReadGoal());
   std::vector<NamedSnapshotView> views;
   views.reserve(snapshots.size());
   for (const NamedSnapshot& snapshot : snapshots) {
     const auto now = living.find(LineageOf(snapshot.instance));
-    views.push_back(ViewOfSnapshot(snapshot, now == living.end() ? nullptr : &now->second));
+    views.push_back(
+        ViewOfSnapshot(context, goal, snapshot, now == living.end() ? nullptr : &now->second));
   }
   return views;
 }
@@ -231,10 +276,11 @@ Result<NamedSnapshot> FindOwnSnapshot(Context& context, const Caller& caller,
 }
 
 Result<std::optional<Instance>> FindCurrentInstance(Context& context, const Instance& then) {
-  for (Instance& one : TRY(context.store.instances.List({.name_space = then.spec.name_space}))) {
-    if (LineageOf(one) == LineageOf(then)) return std::move(one);
-  }
-  return std::nullopt;
+  auto found = TRY(context.store.instances.List(
+      {.name_space = then.spec.name_space, .lineage = LineageOf(then)}));
+  Prefer(found, [&then](const Instance& one) { return one.spec.name == then.spec.name; });
+  if (found.empty()) return std::nullopt;
+  return std::move(found.front());
 }
 
 void WarnIfNotFlushed(const Request& request, const NamedSnapshot& snapshot) {
@@ -277,9 +323,9 @@ Result<void> WarnIfNamedSnapshot(Context& context, const Request& request, const
   for (const NamedSnapshot& snapshot : TRY(context.store.named_snapshots.List(instance))) {
     if (image != "sf://snapshot/" + snapshot.artifact.value) continue;
     request.warnings.push_back(
-        fmt::format("this image is only the first disk of snapshot {0}; a restore (sf: --snapshot "
-                    "{0}) brings back the same guest with all disks",
-                    snapshot.name));
+        fmt::format("this image is only the first disk of snapshot {0}; sf instance restore {1} "
+                    "{0} brings back the same guest with all disks",
+                    snapshot.name, instance.spec.name));
   }
   return {};
 }

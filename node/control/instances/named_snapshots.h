@@ -11,6 +11,10 @@
 
 namespace sf::control {
 
+/// Returns why `snapshot` cannot be restored now: it has failed, or no running node has one of its
+/// files. The text is empty if it can, or is still being taken.
+std::string WhyNotRestorable(const Context& context, const NamedSnapshot& snapshot);
+
 /// Returns the parts that a snapshot of `instance` would have now. kConflict if it has no disk.
 Result<std::vector<std::string>> DevicesOfSnapshot(const Instance& instance);
 
@@ -19,8 +23,7 @@ Result<void> RequestNamedSnapshot(Context& context, const Instance& instance,
 
 /// Asks the node of `instance` for a snapshot of all disks. Call it on that node: if the node is
 /// away, the call must fail, because a snapshot that is taken later would be too late.
-Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& request,
-                                            const Instance& instance,
+Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Instance& instance,
                                             const NamedSnapshotCreate& asked);
 
 /// Returns those of `instance` through all its rebuilds, the oldest first.

@@ -2,6 +2,7 @@
 #include "node/control/instances/new_instance.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "node/base/uuid.h"
 #include "node/control/instances/former_addresses.h"
@@ -16,18 +17,18 @@
 namespace sf::control {
 namespace {
 
+/// The blobs also know of the images below the disks. Those of an older release know nothing.
+NamespaceId UserDataOwnerIn(const NamedSnapshot& snapshot) {
+  for (const auto& [device, blob] : snapshot.parts) {
+    if (!blob.user_data_of.empty()) return blob.user_data_of;
+  }
+  return UserDataOwnerOf(snapshot.instance);
+}
+
 /// Translates the request into the fields from which a node later reads it.
 Instance RowFor(const NewInstance& request) {
-  Instance row;
+  Instance row{request.wanted};
   row.uuid = InstanceId(MakeUuid());
-  row.spec = request.wanted.spec;
-  row.disks = request.wanted.disks;
-  row.disk_gb = request.wanted.disk_gb;
-  row.metadata = request.wanted.metadata;
-  row.leased = request.wanted.leased;
-  row.snapshots = request.wanted.snapshots;
-  row.member = request.wanted.member;
-  row.power_wanted = request.wanted.power_wanted;
 
   InstanceSpec& spec = row.spec;
   static_cast<InstanceHistory&>(spec) = {.created_stopped = !row.power_wanted};
@@ -45,20 +46,46 @@ Instance RowFor(const NewInstance& request) {
     row.devices = old.devices;
     row.creation = CreationOf(old);
   }
-  if (const auto* origin = std::get_if<FromSnapshot>(&request.origin))
+  if (const auto* origin = std::get_if<FromSnapshot>(&request.origin)) {
     spec.restored = origin->files;
+    spec.user_data_of = UserDataOwnerIn(origin->snapshot);
+  }
   if (const auto* origin = std::get_if<FromEarlierDisks>(&request.origin)) {
+    spec.user_data_of = UserDataOwnerOf(origin->owner);
+    spec.created_stopped = false;  // A guest has written to these disks.
     row.disks_from = origin->owner.uuid;
     row.disk_gb = origin->owner.disk_gb;
     row.devices = origin->owner.devices;
   }
+  if (request.restart && request.predecessor) {
+    const Instance& old = request.predecessor->instance;
+    row.restart = request.restart;
+    spec.former_uuids = old.spec.former_uuids;
+    spec.former_uuids.push_back(old.uuid);
+    spec.user_data_of = UserDataOwnerOf(old);
+    spec.created_stopped = spec.created_stopped && old.has_never_run();
+    if (row.disks_from.empty() && !request.restart->moves) row.disks_from = old.uuid;
+  }
   return row;
+}
+
+/// Kept disks cannot leave their node, but they do not bind their new instance to it.
+Result<Placement> RankAtKeptDisks(Context& context, const Instance& owner, Instance& row,
+                                  Warnings& warnings) {
+  const std::optional<NodeId> binding = std::exchange(row.spec.placed_on, owner.node);
+  auto placement = RankWithWhatFits(context, row, std::nullopt, warnings);
+  row.spec.placed_on = row.takes_kept_disks() ? owner.spec.placed_on : binding;
+  if (!placement && placement.error().code == Code::kNotFound)
+    placement.error().code = Code::kConflict;
+  return placement;
 }
 
 Result<Placement> RankWithoutPredecessor(Context& context, const NewInstance& request,
                                          Instance& row, Warnings& warnings) {
   if (request.group) return Rank(context, row);
   if (std::holds_alternative<FromImages>(request.origin)) return RankNew(context, row);
+  if (const auto* origin = std::get_if<FromEarlierDisks>(&request.origin))
+    return RankAtKeptDisks(context, origin->owner, row, warnings);
   const auto* const guest = std::get_if<SameGuest>(&request.identity);
   return RankWithWhatFits(context, row,
                           guest != nullptr ? guest->then.spec.placed_on : std::nullopt, warnings);
@@ -67,9 +94,12 @@ Result<Placement> RankWithoutPredecessor(Context& context, const NewInstance& re
 Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& request,
                                           const Instance& row, const Placement& placement,
                                           Warnings& warnings) {
-  const auto* const origin = std::get_if<FromSnapshot>(&request.origin);
-  if (origin != nullptr && std::holds_alternative<SameGuest>(request.identity))
-    return RecordWithFormerAddresses(context, row, origin->snapshot, placement, warnings);
+  if (!row.disks_from.empty()) TRY(context.store.kept_disks.Lock(row));
+  if (const auto* guest = std::get_if<SameGuest>(&request.identity)) {
+    TRY(RecordWithFormerAddresses(context, row, guest->then, placement, warnings));
+    TRY(context.store.kept_disks.PassOn(row));
+    return context.store.instances.Find(row.uuid);
+  }
   if (request.group && request.group->tenure) {
     const Tenure& tenure = *request.group->tenure;
     const auto succeed = [&](store::Session& session, Instance& made) {
@@ -115,16 +145,18 @@ Result<void> AddOriginEvent(Context& context, const NewInstance& request, const 
 
 Result<void> CheckKindOf(const NewInstance& request) {
   const bool from_images = std::holds_alternative<FromImages>(request.origin);
-  const bool from_snapshot = std::holds_alternative<FromSnapshot>(request.origin);
   const bool is_new_guest = std::holds_alternative<NewGuest>(request.identity);
   const bool replaces = request.predecessor.has_value();
 
   const bool is_create = from_images && is_new_guest && !replaces;
   const bool is_rebuild = from_images && is_new_guest && replaces;
-  const bool is_clone = from_snapshot && is_new_guest && !replaces;
-  const bool is_restore = from_snapshot && !is_new_guest;
-  const bool is_undo = !from_images && !from_snapshot && !is_new_guest && replaces;
-  if (is_create || (!request.group && (is_rebuild || is_clone || is_restore || is_undo))) return {};
+  const bool is_clone = !from_images && is_new_guest && !replaces;
+  const bool is_restore = !from_images && !is_new_guest;
+  const bool takes_over = std::holds_alternative<FromPredecessor>(request.origin);
+  const bool is_whole =
+      takes_over ? request.restart && replaces && !is_new_guest : !request.restart || replaces;
+  if (is_whole && (is_create || (!request.group && (is_rebuild || is_clone || is_restore))))
+    return {};
   return Fail(Code::kInternal,
               "instance {}: unsupported combination of origin, identity, predecessor and group",
               request.wanted.spec.name);

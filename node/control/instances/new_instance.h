@@ -8,6 +8,7 @@
 
 #include "node/control/context.h"
 #include "node/model/instance.h"
+#include "node/model/kept_disks.h"
 #include "node/model/placement.h"
 #include "node/model/snapshot.h"
 #include "node/types/change.h"
@@ -21,6 +22,9 @@
 //   restore                  FromSnapshot      SameGuest  yes
 //   restore after deletion   FromSnapshot      SameGuest  no
 //   undo                     FromEarlierDisks  SameGuest  yes
+//   undo of a deletion       FromEarlierDisks  SameGuest  no
+//   clone of kept disks      FromEarlierDisks  NewGuest   no
+//   restart                  FromPredecessor   SameGuest  yes
 namespace sf::control {
 
 struct FromImages {};
@@ -28,11 +32,13 @@ struct FromSnapshot {
   const NamedSnapshot& snapshot;
   RestoredFiles files;
 };
-/// A node still keeps the disks of the replaced instance `owner`.
+/// A node still keeps the disks of the replaced or deleted instance `owner`.
 struct FromEarlierDisks {
   const Instance& owner;
 };
-using Origin = std::variant<FromImages, FromSnapshot, FromEarlierDisks>;
+/// The predecessor is off. NewInstance::restart names the node, which has its disks or a copy.
+struct FromPredecessor {};
+using Origin = std::variant<FromImages, FromSnapshot, FromEarlierDisks, FromPredecessor>;
 
 struct NewGuest {};
 /// The guest of `then` continues: it has no first boot, and keeps its host keys and its snapshots.
@@ -46,6 +52,7 @@ struct Predecessor {
   const Instance& instance;
   /// It has the differences to the successor, and gets its UUID and the fate of the old disks.
   ChangeView& change;
+  OldDisks disks = OldDisks::kKeep;
 };
 
 struct ForGroup {
@@ -56,13 +63,15 @@ struct ForGroup {
 /// All that it refers to must outlive it.
 struct NewInstance {
   /// The spec, with its images and networks looked up. Its links to other instances are ignored.
-  const Instance& wanted;
+  const WantedInstance& wanted;
   Origin origin;
   Identity identity;
   std::optional<Predecessor> predecessor = {};
   std::optional<ForGroup> group = {};
   store::Repeatable repeatable = {};
   bool needs_free_name = false;  ///< Only a create or a clone can ask for this.
+  /// It is set for a restart, and for the undo by which a failed move gives way.
+  std::optional<Restart> restart = {};
 };
 
 struct PlacedInstance {
@@ -76,7 +85,7 @@ struct PlacedInstance {
 Result<void> CheckKindOf(const NewInstance& request);
 
 /// Checks the request, ranks the nodes, and records the instance. The chosen node builds it later.
-/// From a snapshot and without a predecessor, call it within Together().
+/// From a snapshot or kept disks, and without a predecessor, call it within Together().
 Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request,
                                     std::vector<std::string>& warnings);
 

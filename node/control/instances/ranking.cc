@@ -32,6 +32,8 @@ Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture&
   const auto cluster = context.cluster();
   for (NodeRecord& node : nodes) {
     CorrectState(node, *cluster);
+    // A drained node takes no new disks, but those that it has may be used.
+    if (wanted.takes_kept_disks()) node.drained = false;
     if (leaving == nullptr || leaving->node != node.name) continue;
     node.limit += RoomOf(*leaving, node.overhead_mb);
     node.released += -ReleasedBy(*leaving, node.overhead_mb);

@@ -11,34 +11,39 @@
 namespace sf::control {
 namespace {
 
-/// Ranks the nodes as a restore of the instance would.
-bool FitsElsewhere(Context& context, const Instance& instance) {
+/// Returns a node that could start the instance.
+std::optional<NodeId> FindOtherNode(Context& context, const Instance& instance) {
   Instance moved = AsRequested(instance);
   moved.state = InstanceState::kInitial;
   moved.power_wanted = true;
   moved.spec.placed_on.reset();
-  return Rank(context, moved, &instance).has_value();
+  for (const Placement::Choice& choice :
+       Rank(context, moved, &instance).value_or(Placement()).ranked) {
+    if (choice.node != instance.node) return choice.node;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
 
-// With --keep, a later move takes a new snapshot, and the restore takes the newest.
 Error AdviseOnRefusedStart(Context& context, const Instance& instance, Error refusal) {
   if (refusal.code != Code::kNoCapacity || refusal.reason == Reason::kQuotaExceeded ||
       !instance.releases_capacity || ClaimsCpus(instance))
     return refusal;
   refusal.shortage = Shortage::kCapacity;
-  if (!FitsElsewhere(context, instance)) {
+  const auto other = FindOtherNode(context, instance);
+  if (!other) {
     refusal.message +=
-        "; no other node has capacity either, so a move by snapshot would not help: try again when "
+        "; no other node has capacity either, so a move would not help: try again when "
         "other instances have stopped";
     return refusal;
   }
+  const std::string name = ReferenceTo(instance.spec.name_space.value, instance.spec.name);
+  const std::string unpin =
+      instance.spec.placed_on ? "" : fmt::format(" && sf instance set {} -p any", name);
   refusal.message += fmt::format(
-      "; to move it to another node, take a snapshot and restore it: "
-      "sf instance snapshot {0} move --keep 1 && sf instance restore {0}{1}",
-      ReferenceTo(instance.spec.name_space.value, instance.spec.name),
-      instance.spec.placed_on ? " -p OTHER_NODE" : "");
+      "; to start it on another node: sf instance set {0} -p {1}{2} && sf instance start {0}", name,
+      *other, unpin);
   return refusal;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,7 @@ class Replacement {
   Result<Placement> RankNodes(Context& context) const;
 
   /// Ends the predecessor and records the successor, in one transaction. Wakes their nodes.
+  /// Reason::kMustPurge if the old disks are to be kept, and there is no space for both.
   Result<Instance> Record(Context& context, const Placement& placement);
 
   /// Call it after Record().
@@ -29,13 +32,24 @@ class Replacement {
 
  private:
   Replacement(const Predecessor& predecessor, const Successor& successor)
-      : old_(predecessor.instance), change_(predecessor.change), row_(successor.instance()) {}
+      : old_(predecessor.instance),
+        change_(predecessor.change),
+        disks_(predecessor.disks),
+        row_(successor.instance()) {}
+
+  Result<Instance> RecordWithin(Context& context, const Placement& placement);
+
+  /// Keeps the old disks for an undo, or for the successor itself.
+  Result<void> KeepOldDisks(store::Store& store);
 
   const Instance& old_;
   ChangeView& change_;
+  const OldDisks disks_;
   Instance row_;
-  bool is_undo_ = false;
-  bool old_becomes_undo_ = false;
+  std::optional<NodeId> node_of_kept_disks_;  ///< It is set for an undo.
+  bool takes_over_ = false;  ///< The successor gets the disks of `old_`, whose guest is off.
+  bool has_used_disks_ = false;
+  std::int64_t seconds_to_keep_ = 0;
   bool leaves_guest_behind_ = false;  ///< The old guest may still run on a lost node.
   bool last_snapshot_failed_ = false;
 };

@@ -2,6 +2,7 @@
 #include "node/control/instances/scheduled_snapshots.h"
 
 #include <algorithm>
+#include <cmath>
 #include <vector>
 
 #include "node/base/request_scope.h"
@@ -14,10 +15,25 @@
 namespace sf::control {
 namespace {
 
-Result<void> CheckMayHaveSchedule(const Instance& instance) {
+Result<void> CheckMayHaveSchedule(const WantedInstance& instance) {
   if (instance.member.group.empty() && !instance.leased) return {};
   return Fail(Code::kConflict, "{} cannot have scheduled snapshots, because it {}",
               instance.spec.name, instance.leased ? "has a lease" : "is a member of a group");
+}
+
+/// The time of day that a schedule has ends with a period that cannot keep it.
+Result<std::optional<TimeOfDay>> ReadTimeOfDay(const SnapshotScheduleRequest& asked,
+                                               const std::optional<TimeOfDay>& present,
+                                               const std::string& field) {
+  const bool has_whole_days =
+      asked.every_s % std::chrono::seconds(std::chrono::days(1)).count() == 0;
+  if (!asked.at) return has_whole_days ? present : std::nullopt;
+  if (*asked.at == kAnyTime) return std::nullopt;
+  TimeOfDay at;
+  if (const auto read = FromText(*asked.at, at); !read)
+    return WrongField(field, "{}", read.error().message);
+  if (!has_whole_days) return WrongField(field, "needs a period of whole days, such as 1d or 7d");
+  return at;
 }
 
 /// Returns the schedule that `asked` makes of `present`. The fields of errors begin with `prefix`.
@@ -30,6 +46,7 @@ Result<std::optional<SnapshotSchedule>> ReadSchedule(const SnapshotScheduleReque
   SnapshotSchedule schedule = present.value_or(SnapshotSchedule());
   schedule.every_s = asked.every_s;
   schedule.keep = asked.keep.value_or(schedule.keep);
+  schedule.at = TRY(ReadTimeOfDay(asked, schedule.at, prefix + "at"));
   schedule.name = asked.name.value_or(schedule.name);
   if (!IsName(schedule.name) || schedule.name.size() > kMaxSeriesName) {
     return WrongField(prefix + "name",
@@ -45,14 +62,22 @@ struct DueSnapshot {
   SnapshotSchedule schedule;
 };
 
-/// Returns the most overdue one first.
+/// Returns the most overdue one first. A node takes its scheduled snapshots one at a time, in the
+/// same queue as those that users request. After five minutes it stops waiting for a snapshot, so
+/// that a hung guest does not block the other schedules.
 std::vector<DueSnapshot> DueSnapshotsOn(const store::Picture& rows, const NodeId& node) {
   std::vector<DueSnapshot> due;
-  if (!rows.tasks.snapshots.empty()) return due;
+  const auto& queue = rows.tasks.snapshots;
+  const auto has_turn = [&rows](const auto& one) {
+    constexpr double kTurnS = 300;
+    return one.second.is_scheduled && std::abs(rows.as_of - one.second.requested_at) < kTurnS;
+  };
+  if (std::ranges::any_of(queue, has_turn)) return due;
   for (const auto& [id, instance] : rows.instances) {
     const std::optional<SnapshotSchedule>& schedule = instance->snapshots;
     if (schedule && instance->node == node && instance->state == InstanceState::kCreated &&
-        (schedule->NextAt() <= rows.as_of || schedule->IsAheadOf(rows.as_of)))
+        (schedule->NextAt() <= rows.as_of || schedule->IsAheadOf(rows.as_of)) &&
+        !queue.contains(id) && !instance->awaits_restart())
       due.push_back({instance.get(), *schedule});
   }
   std::ranges::sort(due, {}, [](const DueSnapshot& one) { return one.schedule.NextAt(); });
@@ -63,7 +88,7 @@ Result<bool> IsOffSinceLastOne(Context& context, const Instance& instance) {
   if (MayRun(instance)) return false;
   return std::ranges::any_of(
       TRY(context.store.named_snapshots.List(instance)), [&instance](const NamedSnapshot& one) {
-        return one.is_scheduled && one.IsUsable() && !one.HasRunSince(instance);
+        return one.is_in_series() && one.IsUsable() && !one.HasRunSince(instance);
       });
 }
 
@@ -82,7 +107,8 @@ Result<bool> RequestOrSkip(Context& context, const DueSnapshot& due, double now,
 }  // namespace
 
 Result<void> TakeScheduleFrom(const nlohmann::json& body,
-                              const std::optional<SnapshotSchedule>& present, Instance& wanted) {
+                              const std::optional<SnapshotSchedule>& present,
+                              WantedInstance& wanted) {
   const auto asked = TRY(ReadField<std::optional<SnapshotScheduleRequest>>(body, "snapshots"));
   if (asked) {
     wanted.snapshots = TRY(ReadSchedule(*asked, present, "snapshots."));

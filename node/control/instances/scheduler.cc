@@ -59,7 +59,6 @@ std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
 
 constexpr std::string_view kAffinityFilter = "affinity";
 
-constexpr std::string_view kArchitectureFilter = "architecture";
 constexpr std::string_view kBridgeFilter = "bridge";
 constexpr std::string_view kWindowsFilter = "windows";
 constexpr std::string_view kDevicesFilter = "devices";
@@ -94,15 +93,13 @@ bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affi
     return std::ranges::any_of(candidates,
                                [](const Candidate& one) { return !one.lacks_bridge.empty(); });
   if (filter.name == kAffinityFilter) return affinity.has_requirements();
-  // A node of an older release does not check the architecture before it registers.
-  if (filter.name == kArchitectureFilter) return wanted.spec.architecture != Architecture::kAmd64;
   if (filter.name == kWindowsFilter) return wanted.spec.windows;
   return !wanted.spec.devices.empty() ||
          (filter.name != kDevicesFilter && filter.name != kFreeDevicesFilter);
 }
 
 // The holder of a device also takes room, so a busy device is found before a lack of room.
-constexpr std::array<Filter, 11> kFilters = {{
+constexpr std::array<Filter, 10> kFilters = {{
     {"state",
      [](const Instance&, const Candidate& candidate) -> std::string {
        if (candidate.node->state == "created") return "";
@@ -115,11 +112,6 @@ constexpr std::array<Filter, 11> kFilters = {{
     {"drained",
      [](const Instance&, const Candidate& candidate) -> std::string {
        return candidate.node->drained ? "is drained" : "";
-     }},
-    {kArchitectureFilter,
-     [](const Instance& wanted, const Candidate& candidate) -> std::string {
-       const Architecture own = candidate.node->hardware.architecture;
-       return own == wanted.spec.architecture ? "" : fmt::format("runs {} guests", ToString(own));
      }},
     {kBridgeFilter,
      [](const Instance&, const Candidate& candidate) { return candidate.lacks_bridge; }},
@@ -179,7 +171,10 @@ std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affini
 std::vector<std::uint32_t> ImageMarks(const Instance& wanted) {
   std::vector<std::uint32_t> marks;
   for (const InstanceDisk& disk : DisksToMake(wanted)) {
-    if (!disk.url.empty()) marks.push_back(gossip::ImageMark(disk.url));
+    if (disk.url.empty()) continue;
+    // The placement's event must not tell whether somebody has a file with a URL's checksum.
+    const bool is_blob = disk.url.starts_with("sf://");
+    marks.push_back(gossip::ImageMark(is_blob ? disk.url : disk.url.substr(0, disk.url.find('#'))));
   }
   return marks;
 }

@@ -73,7 +73,7 @@ Result<Blob> UsableImageOf(Context& context, const NamespaceId& owner, const Ins
 }  // namespace
 
 Result<Successor> Successor::Admit(Context& context, Instance wanted) {
-  if (!wanted.disks_from.empty()) return Successor(std::move(wanted));
+  if (!wanted.disks_from.empty() || wanted.restart) return Successor(std::move(wanted));
   const std::vector<InstanceDisk> disks = DisksToMake(wanted);
   wanted.disk_gb = 0;
   for (std::size_t i = 0; i < disks.size(); ++i) {

@@ -9,7 +9,7 @@
 namespace sf::control {
 
 /// An instance for which another one may end: each of its images was inspected, fits its disk, and
-/// is on a node that answers. An undo needs no image, because its disks exist.
+/// is on a node that answers. An undo or a restart needs no image, because its disks exist.
 /// node/reconcile/disposal.h has the node's half of this gate.
 class Successor {
  public:

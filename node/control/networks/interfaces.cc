@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "node/base/number.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
@@ -15,12 +14,15 @@
 namespace sf::control {
 namespace {
 
+bool IsCalled(const Network& network, const std::string& ref) {
+  return ref == network.name || ref == network.uuid.value;
+}
+
 Result<Interface> InterfaceForPort(const Context& context, const Instance& instance,
                                    const std::optional<std::string>& wanted) {
   for (const Interface& interface : instance.interfaces) {
     const Network network = TRY(context.store.networks.Find(interface.network));
-    if (wanted ? *wanted == network.name || *wanted == network.uuid.value
-               : network.provide_nat && !interface.ipv4.empty())
+    if (wanted ? IsCalled(network, *wanted) : network.provide_nat && !interface.ipv4.empty())
       return interface;
   }
   if (wanted)
@@ -70,11 +72,11 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
 }
 
 Result<Interface> FloatInterface(Context& context, const Interface& interface,
-                                 const std::optional<AdmittedPorts>& open_ports,
-                                 const std::optional<Sources>& from) {
+                                 std::optional<AdmittedPorts> open_ports,
+                                 std::optional<Sources> from) {
+  TRY(FollowGroup(context, interface, open_ports, from));
   // The original's request has no body, so one with sources is from a client that can name ports.
   if (interface.floating.empty() && from && !open_ports) return PortsAreMissing("ports");
-  if (open_ports) TRY(CheckMayChooseOpenPorts(context, interface, *open_ports));
   TRY(ChangeWaysIn(context, interface.instance, [&](Context& within) {
     return within.store.interfaces.Float(interface.uuid, open_ports, from);
   }));
@@ -88,10 +90,20 @@ Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
   return {};
 }
 
+Result<std::vector<Interface>> InterfacesOn(const store::Store& store, const InstanceId& instance,
+                                            const std::optional<std::string>& network) {
+  std::vector<Interface> found;
+  for (Interface& interface : TRY(store.interfaces.List({.instance = instance}))) {
+    if (!network || IsCalled(TRY(store.networks.Find(interface.network)), *network))
+      found.push_back(std::move(interface));
+  }
+  return found;
+}
+
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
                                       const InstancePortCreate& request) {
   const auto has_port = [&request](const Interface& interface) {
-    return std::ranges::contains(interface.published, request.port, &PublishedPort::port);
+    return std::ranges::contains(interface.published, request.range(), &PublishedPort::range);
   };
   const auto present = std::ranges::find_if(instance.interfaces, has_port);
   const bool changes_sources = !request.from.is_null() && present != instance.interfaces.end();
@@ -107,16 +119,30 @@ Result<Interface> PublishInstancePort(Context& context, const Instance& instance
 }
 
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
-                                   const std::string& text, Protocol protocol) {
-  const auto port = ToNumber<int>(text);
-  for (const Interface& interface : instance.interfaces) {
-    if (!port || !std::ranges::contains(interface.published, *port, &PublishedPort::port)) continue;
-    TRY(context.store.interfaces.Unpublish(interface.uuid, *port, protocol));
-    WakeHolder(context);
-    return {};
+                                   const std::string& text,
+                                   const InstanceUnpublishRequest& request) {
+  const PortRange port = PortRange::Parse(text).value_or(PortRange());
+  auto interfaces = TRY(InterfacesOn(context.store, instance.uuid, request.network));
+  std::erase_if(interfaces, [&](const Interface& one) {
+    const auto open = FindOverlap(one.published, port);
+    return open == one.published.end() || !Overlap(open->protocol, request.protocol);
+  });
+  if (interfaces.empty()) {
+    return Fail(Code::kNotFound, "published port {:.20} of instance {} not found", text,
+                instance.uuid);
   }
-  return Fail(Code::kNotFound, "published port {:.10} of instance {} not found", text,
-              instance.uuid);
+  // An entry that only overlaps is kept if there is no exact one, because it explains the refusal.
+  const auto lacks_entry = [port](const Interface& one) {
+    return !std::ranges::contains(one.published, port, &PublishedPort::range);
+  };
+  if (!std::ranges::all_of(interfaces, lacks_entry)) std::erase_if(interfaces, lacks_entry);
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    for (const Interface& interface : interfaces)
+      TRY(within.store.interfaces.Unpublish(interface.uuid, port, request.protocol));
+    return {};
+  }));
+  WakeHolder(context);
+  return {};
 }
 
 }  // namespace sf::control

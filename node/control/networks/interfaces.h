@@ -7,6 +7,7 @@
 
 #include "node/control/context.h"
 #include "node/model/instance.h"
+#include "node/types/port.h"
 
 namespace sf::control {
 
@@ -21,15 +22,20 @@ void WarnOfNewInterface(const Context& context, const Instance& instance, const 
 
 /// An empty list opens all ports, or admits all sources. Without a list, they stay as they are.
 Result<Interface> FloatInterface(Context& context, const Interface& interface,
-                                 const std::optional<AdmittedPorts>& open_ports,
-                                 const std::optional<Sources>& from);
+                                 std::optional<AdmittedPorts> open_ports,
+                                 std::optional<Sources> from);
 
 Result<void> DefloatInterface(Context& context, const InterfaceId& id);
+
+/// Returns the interfaces of `instance` on the network with this name or UUID, or else all.
+Result<std::vector<Interface>> InterfacesOn(const store::Store& store, const InstanceId& instance,
+                                            const std::optional<std::string>& network);
 
 /// Publishes a port, or changes its sources. Returns the interface that has it.
 Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
                                       const InstancePortCreate& request);
 Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
-                                   const std::string& text, Protocol protocol);
+                                   const std::string& text,
+                                   const InstanceUnpublishRequest& request);
 
 }  // namespace sf::control

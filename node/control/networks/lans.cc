@@ -87,7 +87,7 @@ Result<void> WarnOfBridges(const Context& context, const Request& request, const
   constexpr std::size_t kMaxWarnings = 5;
   if (!network.lan) return {};
   const std::string& bridge = network.lan->bridge;
-  const std::vector<NodeRecord> nodes = TRY(context.store.nodes.List());
+  const std::vector<NodeRecord> nodes = TRY(context.store.nodes.ListWithoutUse());
   if (std::string warning = WarningAboutNetblock(nodes, network.netblock, bridge); !warning.empty())
     request.warnings.push_back(std::move(warning));
   for (const NodeRecord& node : nodes) {

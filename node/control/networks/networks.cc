@@ -60,7 +60,7 @@ Result<void> ChangeDnsRecords(Context& context, const Network& network,
 Result<void> CheckNodesCarryIpv6(const Context& context) {
   // Guests need 1280 bytes, VXLAN takes 50, and WireGuard 60.
   constexpr int kLeastMtu = 1330, kLeastEncryptedMtu = 1390;
-  for (const NodeRecord& node : TRY(context.store.nodes.List())) {
+  for (const NodeRecord& node : TRY(context.store.nodes.ListWithoutUse())) {
     const int least = node.mesh_stage > 0 ? kLeastEncryptedMtu : kLeastMtu;
     if (node.mtu == 0 || node.mtu >= least) continue;
     return InField("ipv6", Fail(Code::kConflict,

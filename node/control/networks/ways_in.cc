@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
 #include "node/base/reference.h"
 #include "node/control/groups/group_members.h"
 #include "node/model/network.h"
+#include "node/store/nodes/upgrade.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 
@@ -40,10 +42,8 @@ void WarnOfFloatingSources(const Context& context, const Sources& sources,
            warnings);
 }
 
-bool IsRestricted(const std::optional<Sources>& from) { return from && !from->is_all(); }
-
 bool AdmitsAnybody(const std::optional<Sources>& from) {
-  return !IsRestricted(from) || std::ranges::contains(from->netblocks(), "0.0.0.0/0");
+  return !from || from->is_all() || std::ranges::contains(from->netblocks(), "0.0.0.0/0");
 }
 
 AdmittedPorts OpenPortsOf(const InterfaceSpec& nic) {
@@ -54,18 +54,16 @@ bool HasAllPorts(const InterfaceSpec& nic) { return nic.floating && OpenPortsOf(
 
 /// The gateway cannot tell the clients of such an address from the servers that its guest calls.
 bool HasSourcesForAllPorts(const InterfaceSpec& nic) {
-  return HasAllPorts(nic) && IsRestricted(nic.floating_from);
+  return HasAllPorts(nic) && nic.floating_from && !nic.floating_from->is_all();
 }
 
-OpenPort TargetOf(const PortSpec& port) {
-  return {static_cast<std::uint16_t>(port.to), port.protocol};
-}
+OpenPort TargetOf(const PortSpec& port) { return {port.target(), port.protocol}; }
 
 /// Returns the ports of the guest that have a list of sources on some way in.
 std::set<OpenPort> RestrictedPorts(const Interfaces& interfaces) {
   std::set<OpenPort> ports;
   for (const InterfaceSpec& nic : interfaces) {
-    for (const OpenPort& port : OpenPortsOf(nic)) {
+    for (const OpenPort& port : Explicit(OpenPortsOf(nic))) {
       if (!AdmitsAnybody(nic.floating_from)) ports.insert(port);
     }
     for (const PortSpec& port : nic.published) {
@@ -76,28 +74,25 @@ std::set<OpenPort> RestrictedPorts(const Interfaces& interfaces) {
 }
 
 /// Returns those of them that anybody reaches at a floating address.
-std::set<int> BypassedPorts(const Interfaces& interfaces) {
-  std::set<int> bypassed;
+std::set<PortRange> BypassedPorts(const Interfaces& interfaces) {
+  std::set<PortRange> bypassed;
   const std::set<OpenPort> restricted = RestrictedPorts(interfaces);
-  const bool restricts_all = std::ranges::any_of(interfaces, [](const InterfaceSpec& nic) {
-    return HasAllPorts(nic) && !AdmitsAnybody(nic.floating_from);
-  });
   for (const InterfaceSpec& nic : interfaces) {
     if (!nic.floating || !AdmitsAnybody(nic.floating_from)) continue;
-    for (const OpenPort& port : restricted) {
-      if (LetsIn(OpenPortsOf(nic), port)) bypassed.insert(port.port);
+    for (const OpenPort& open : Explicit(OpenPortsOf(nic))) {
+      for (const OpenPort& port : restricted) {
+        if (open.Overlaps(port)) bypassed.insert(open.port.Intersection(port.port));
+      }
     }
-    for (const OpenPort& port : restricts_all ? OpenPortsOf(nic) : AdmittedPorts())
-      bypassed.insert(port.port);
   }
   return bypassed;
 }
 
-std::string BypassInWords(int port) {
+std::string BypassInWords(PortRange port) {
   return fmt::format(
       "port {} of the guest is limited to some sources, but a floating address opens it to "
       "anybody; limit the ports or sources of that address, or release it",
-      port);
+      ToString(port));
 }
 
 /// No rule depends on the interface that has a published port, so those of a group get their own.
@@ -115,7 +110,7 @@ Interfaces SpecsOf(const std::vector<Interface>& interfaces) {
 
 Interfaces RequestedBy(const Group& group) {
   if (group.uuid.empty()) return {};
-  return ParseMember(group, group.wanted).value_or(Instance()).spec.interfaces;
+  return ParseMember(group, group.wanted).value_or(WantedInstance()).spec.interfaces;
 }
 
 Result<Interfaces> StoredWaysIn(const Context& context, const InstanceId& id) {
@@ -131,7 +126,7 @@ struct Twins {
   PortSpec open;
 
   bool HaveSameNumbers(const Twins& other) const {
-    return port.port == other.port.port && open.port == other.open.port;
+    return port.range() == other.port.range() && open.range() == other.open.range();
   }
 };
 
@@ -142,7 +137,7 @@ std::vector<Twins> TwinsAmong(const Interfaces& interfaces) {
   std::vector<Twins> twins;
   for (const PortSpec& port : ports) {
     for (const PortSpec& other : ports) {
-      if (&other != &port && AdmitsAnybody(other.from) && LetsIn({TargetOf(other)}, TargetOf(port)))
+      if (&other != &port && AdmitsAnybody(other.from) && TargetOf(other).Overlaps(TargetOf(port)))
         twins.push_back({port, other});
     }
   }
@@ -153,7 +148,29 @@ std::string BypassInWords(const Twins& twins) {
   return fmt::format(
       "port {} admits only some sources, but anybody can reach port {} at the published port {}; "
       "limit both, or unpublish one first",
-      twins.port.port, twins.port.to, twins.open.port);
+      ToString(twins.port.range()), ToString(twins.port.target().Intersection(twins.open.target())),
+      ToString(twins.open.range()));
+}
+
+std::vector<InterfaceCreate> InterfacesIn(const nlohmann::json& member) {
+  return ReadAnswer<MemberCreate>(member).value_or(MemberCreate()).interfaces;
+}
+
+/// Returns the `from` that the floating address of `nic`, at `position`, takes from the `present`
+/// interfaces: that of its network, or else that of its position, or else any.
+nlohmann::json SourcesFor(const std::vector<InterfaceCreate>& present, const InterfaceCreate& nic,
+                          std::size_t position) {
+  const auto is_same = [&nic](const InterfaceCreate& one) {
+    return one.floating && one.network == nic.network;
+  };
+  const auto is_limited = [](const InterfaceCreate& one) {
+    return !AdmitsAnybody(ParseSources(one.from, "from").value_or(std::nullopt));
+  };
+  const InterfaceCreate before = position < present.size() ? present[position] : InterfaceCreate();
+  auto found = std::ranges::find_if(present, is_same);
+  if (is_same(before) || (found == present.end() && is_limited(before))) return before.from;
+  if (found == present.end()) found = std::ranges::find_if(present, is_limited);
+  return found == present.end() ? nlohmann::json() : found->from;
 }
 
 }  // namespace
@@ -169,13 +186,14 @@ Result<void> CheckNamesPorts(const Interfaces& wanted) {
 Result<void> CheckSourcesHold(const Interfaces& before, const Interfaces& after) {
   if (std::ranges::count_if(after, HasSourcesForAllPorts) >
       std::ranges::count_if(before, HasSourcesForAllPorts)) {
-    return Fail(Code::kInvalid,
-                "a floating address with a list of sources needs its ports, like 22,443, and not "
-                "all: otherwise a client that you remove could stay connected");
+    return Fail(
+        Code::kInvalid,
+        "a floating address with a list of sources needs its ports, like 22,443 or "
+        "60000-61000, and not all: otherwise a client that you remove could stay connected");
   }
-  const std::set<int> known = BypassedPorts(before);
-  for (const int port : BypassedPorts(after)) {
-    if (!known.contains(port))
+  const std::set<PortRange> known = BypassedPorts(before);
+  for (const PortRange port : BypassedPorts(after)) {
+    if (std::ranges::none_of(known, [port](PortRange old) { return old.Contains(port); }))
       return Fail(Code::kConflict, "after this change, {}", BypassInWords(port));
   }
   // Two open twins can only be limited one after the other, so that is allowed.
@@ -217,54 +235,88 @@ Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const
   return {};
 }
 
-void InheritOpenPorts(const nlohmann::json& present, nlohmann::json& request, Inherit which) {
-  const auto interfaces_of = [](const nlohmann::json& member) {
-    return ReadAnswer<MemberCreate>(member).value_or(MemberCreate()).interfaces;
-  };
-  const auto now = interfaces_of(present);
-  const auto wanted = interfaces_of(request);
+void InheritIngress(const nlohmann::json& present, nlohmann::json& request, Inherit which) {
+  const auto now = InterfacesIn(present);
+  auto wanted = InterfacesIn(request);
   for (std::size_t i = 0; i < wanted.size(); ++i) {
+    InterfaceCreate& nic = wanted[i];
     const InterfaceCreate open = i < now.size() ? now[i] : InterfaceCreate();
-    const bool is_omitted = open.floating && wanted[i].open_ports.is_null();
-    const bool is_same = open.floating && wanted[i].open_ports == open.open_ports;
-    if (!wanted[i].floating || is_same || (which == Inherit::kIfOmitted && !is_omitted)) continue;
-    request["network"][i].update({{"float", open.floating}, {"open_ports", open.open_ports}});
+    const bool is_omitted = open.floating && nic.open_ports.is_null();
+    const bool is_same = open.floating && nic.open_ports == open.open_ports;
+    const bool takes_ports = which == Inherit::kAll || (which == Inherit::kOmitted && is_omitted);
+    if (nic.floating && takes_ports && !is_same) {
+      nic.floating = open.floating;
+      request["network"][i].update({{"float", open.floating}, {"open_ports", open.open_ports}});
+    }
+    if (which != Inherit::kAll && !nic.from.is_null()) continue;
+    const auto from = nic.floating ? SourcesFor(now, nic, i) : nlohmann::json();
+    if (from != nic.from) request["network"][i]["from"] = from;
   }
 }
 
-Result<void> PassOpenPortsToMembers(Context& context, const Group& before, const Group& after) {
+Result<void> CheckAllNodesCanKeep(const Context& context, const Group& group) {
+  const auto is_new = [](const InterfaceSpec& nic) {
+    return nic.floating_from || HasRange(OpenPortsOf(nic));
+  };
+  if (std::ranges::none_of(RequestedBy(group), is_new) && !IsGiven(group.wanted, "tpm_template"))
+    return {};
+  return context.store.database.Transaction<void>(store::CheckAllUpgraded);
+}
+
+Result<void> PassWaysInToMembers(Context& context, const Group& before, const Group& after) {
   const Interfaces old = RequestedBy(before);
   const Interfaces wanted = RequestedBy(after);
-  for (std::size_t i = 0; i < std::min(old.size(), wanted.size()); ++i) {
-    const auto& ports = wanted[i].open_ports;
-    if (!old[i].floating || !ports || ports == old[i].open_ports) continue;
-    for (const Instance& member : TRY(context.store.instances.List({.group = after.uuid}))) {
-      if (IsEnding(member.state) || i >= member.interfaces.size()) continue;
-      const Interface& nic = member.interfaces[i];
-      if (nic.floating.empty()) continue;
-      TRY(ChangeWaysIn(context, member.uuid, [&](Context& within) {
-        return within.store.interfaces.Float(nic.uuid, ports, std::nullopt);
-      }));
-    }
+  const auto has_changed = [&](std::size_t i) {
+    if (i >= std::min(old.size(), wanted.size()) || !old[i].floating || !wanted[i].floating)
+      return false;
+    // If interfaces trade places, the settings at this position are those of another address.
+    const bool has_moved =
+        old[i].network_name != wanted[i].network_name &&
+        std::ranges::contains(wanted, old[i].network_name, &InterfaceSpec::network_name);
+    return !has_moved && (wanted[i].open_ports != old[i].open_ports ||
+                          wanted[i].floating_from != old[i].floating_from);
+  };
+  if (std::ranges::none_of(std::views::iota(0UZ, wanted.size()), has_changed)) return {};
+  for (const Instance& member : TRY(context.store.instances.List({.group = after.uuid}))) {
+    if (IsEnding(member.state)) continue;
+    // All addresses change in one step, because one that is still open would bypass the others.
+    TRY(ChangeWaysIn(context, member.uuid, [&](Context& within) -> Result<void> {
+      for (std::size_t i = 0; i < member.interfaces.size(); ++i) {
+        const Interface& nic = member.interfaces[i];
+        if (!has_changed(i) || nic.floating.empty()) continue;
+        TRY(within.store.interfaces.Float(nic.uuid, wanted[i].open_ports, wanted[i].floating_from));
+      }
+      return {};
+    }));
   }
   return {};
 }
 
-Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& nic,
-                                     const AdmittedPorts& ports) {
+Result<void> FollowGroup(const Context& context, const Interface& nic,
+                         std::optional<AdmittedPorts>& ports, std::optional<Sources>& from) {
   const Instance instance = TRY(context.store.instances.Find(nic.instance));
   if (instance.member.group.empty()) return {};
   const Group group = TRY(context.store.groups.Find(instance.member.group));
   const Interfaces requested = RequestedBy(group);
   const auto position = static_cast<std::size_t>(nic.order);
-  if (position >= requested.size()) return {};
-  const auto& of_group = requested[position].open_ports;
-  if (!of_group || std::ranges::is_permutation(*of_group, ports)) return {};
-  return InField("ports",
-                 Fail(Code::kConflict,
-                      "instance {} gets its open ports from its group; to change them: sf "
-                      "group set {} -f NETWORK --ports PORTS",
-                      instance.spec.name, ReferenceTo(group.name_space.value, group.name)));
+  if (position >= requested.size() || !requested[position].floating) return {};
+  const InterfaceSpec& of_group = requested[position];
+  const auto refuse = [&](const char* field, const char* what, const char* flags) {
+    return InField(
+        field,
+        Fail(Code::kConflict,
+             "instance {} gets its {} from its group; to change them: sf group set {} "
+             "-f NETWORK {}",
+             instance.spec.name, what, ReferenceTo(group.name_space.value, group.name), flags));
+  };
+  if (ports && of_group.open_ports && !std::ranges::is_permutation(*of_group.open_ports, *ports))
+    return refuse("ports", "open ports", "--ports PORTS");
+  if (from && from != of_group.floating_from.value_or(Sources::All()))
+    return refuse("from", "sources", "--ports PORTS --from SOURCES");
+  if (!nic.floating.empty()) return {};
+  if (!ports) ports = of_group.open_ports;
+  if (!from) from = of_group.floating_from;
+  return {};
 }
 
 void WarnIfGroupFloats(const Context& context, const Interface& nic,
@@ -283,7 +335,7 @@ void WarnIfGroupFloats(const Context& context, const Interface& nic,
 
 void WarnOfSources(const Context& context, const Interfaces& interfaces,
                    std::vector<std::string>& warnings) {
-  for (const int port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);
+  for (const PortRange port : BypassedPorts(interfaces)) WarnOnce(BypassInWords(port), warnings);
   for (const InterfaceSpec& nic : interfaces) {
     WarnOfFloatingSources(context, nic.floating_from.value_or(Sources::All()), warnings);
     for (const PortSpec& port : nic.published)

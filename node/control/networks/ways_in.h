@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,9 +20,8 @@ namespace sf::control {
 /// ports.
 Result<void> CheckNamesPorts(const std::vector<InterfaceSpec>& wanted);
 
-/// Refuses a list of sources that would not hold `after` a change, unless it did not hold `before`:
-/// kInvalid if its floating address has all ports open, and kConflict if a floating address or a
-/// published port that admits anybody bypasses it.
+/// Returns kConflict if, `after` a change, a floating address or a published port that admits
+/// anybody bypasses a list of sources, unless it did so `before`.
 Result<void> CheckSourcesHold(const std::vector<InterfaceSpec>& before,
                               const std::vector<InterfaceSpec>& after);
 
@@ -33,20 +33,27 @@ Result<void> ChangeWaysIn(Context& context, const InstanceId& instance,
 Result<void> CheckGroupWaysIn(const Context& context, const Group& before, const Group& after);
 
 enum class Inherit : std::uint8_t {
-  kIfOmitted,
-  kAlways,  ///< An undo opens nothing, so it also gets no floating address that is absent now.
+  kOmittedSources,
+  kOmitted,  ///< sources and open ports
+  kAll,      ///< An undo opens nothing, so it also gets no floating address that is absent now.
 };
 
-/// Gives the floating addresses in a group's `request` for members the open ports that they have in
-/// the `present` one.
-void InheritOpenPorts(const nlohmann::json& present, nlohmann::json& request, Inherit which);
+/// Gives the floating addresses in a group's `request` for members the open ports and sources that
+/// they have in the `present` one. Sources follow their address to another position or network.
+void InheritIngress(const nlohmann::json& present, nlohmann::json& request, Inherit which);
 
-/// If a group's request has changed its open ports, all members get the new ones at once.
-Result<void> PassOpenPortsToMembers(Context& context, const Group& before, const Group& after);
+/// Returns kConflict if the previous release still runs, and would create the members of `group`
+/// with other ports or without their sources. Call it in the transaction that stores the group.
+Result<void> CheckAllNodesCanKeep(const Context& context, const Group& group);
 
-/// Returns kConflict if `nic` is that of a member whose replacement would get other open ports.
-Result<void> CheckMayChooseOpenPorts(const Context& context, const Interface& nic,
-                                     const AdmittedPorts& ports);
+/// If a group's request has changed its open ports or sources, all members get the new ones at
+/// once.
+Result<void> PassWaysInToMembers(Context& context, const Group& before, const Group& after);
+
+/// If `nic` is that of a member, checks a request for its floating address: kConflict if its
+/// replacement would get other `ports` or sources. A new address gets those of the group.
+Result<void> FollowGroup(const Context& context, const Interface& nic,
+                         std::optional<AdmittedPorts>& ports, std::optional<Sources>& from);
 
 /// Warns if `nic` belongs to a member whose group gives each replacement a floating address there.
 void WarnIfGroupFloats(const Context& context, const Interface& nic,

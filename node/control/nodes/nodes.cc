@@ -57,6 +57,7 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
 
 Result<void> SetDrained(Context& context, const NodeId& name, bool drained) {
   TRY(context.store.nodes.SetDrained(name, drained));
+  if (!drained) TRY(context.store.restarts.CancelDrain(name));
   WakeAll(context);
   return {};
 }

@@ -158,7 +158,7 @@ GroupKeeper::Outcome GroupKeeper::Keep(const Group& group, const store::Picture&
     if (node.drained) drained.insert(node.name);
   }
   const double now = rows.as_of;
-  const GroupPlan plan = PlanGroup(group, members, drained, expiry_.Allows(rows) ? now : 0);
+  const GroupPlan plan = PlanGroup(group, members, drained, expiry_.TimeOf(rows));
   const std::string mark = MarkOf(group.wanted);
   if (plan.complete) {
     pauses_.erase(group.uuid);
@@ -227,7 +227,7 @@ Result<void> GroupKeeper::MakeMissing(const Group& group, const GroupPlan& plan,
 Result<void> GroupKeeper::AdoptPort(const Group& group, const std::vector<Instance>& members) {
   if (group.ready != "created" || !group.ready_by.empty()) return {};
   for (const PublishedPort& published : group.published) {
-    if (!Includes(published.protocol, Protocol::kTcp)) continue;
+    if (!Includes(published.protocol, Protocol::kTcp) || !published.range().is_single()) continue;
     std::vector<net::GuestPort> ports;
     for (const Instance& member : members) {
       if (const auto port = PortOf(member, published.to); port && Serves(member))

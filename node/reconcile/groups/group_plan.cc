@@ -16,14 +16,14 @@ bool PassesTest(const Group& group, const Instance& member, std::optional<bool> 
 }
 
 GroupPlan PlanGroup(const Group& group, const std::vector<Instance>& members,
-                    const std::set<NodeId>& drained, double now) {
+                    const std::set<NodeId>& drained, std::optional<TrustedTime> now) {
   using enum GroupPlan::Reason;
   const std::string mark = MarkOf(group.wanted);
   const auto reason = [&](const Instance& member) -> std::optional<GroupPlan::Reason> {
     if (!IsThere(member)) return std::nullopt;
     if (member.member.made_from != mark) return kOutdated;
     if (drained.contains(member.node)) return kDrained;
-    if (member.delete_at > 0 && member.delete_at <= now) return kExpired;
+    if (member.delete_at > 0 && now && now->HasReached(member.delete_at)) return kExpired;
     return std::nullopt;
   };
   const auto number_of = [&](const Instance& member) {

@@ -9,6 +9,7 @@
 #include "node/base/id.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
+#include "node/model/trusted_time.h"
 
 namespace sf::reconcile {
 
@@ -32,6 +33,6 @@ bool PassesTest(const Group& group, const Instance& member, std::optional<bool> 
 /// while all that were replaced before are ready. So a change that does not work costs one member.
 /// A surplus member that serves stays for as long as it stands in for one that does not.
 GroupPlan PlanGroup(const Group& group, const std::vector<Instance>& members,
-                    const std::set<NodeId>& drained, double now);
+                    const std::set<NodeId>& drained, std::optional<TrustedTime> now);
 
 }  // namespace sf::reconcile

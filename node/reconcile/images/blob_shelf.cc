@@ -8,6 +8,7 @@
 #include "compute/capacity.h"
 #include "compute/instance_files.h"
 #include "images/integrity.h"
+#include "images/kept_files.h"
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -19,6 +20,13 @@ namespace {
 
 /// Time for the creator of a new file to use it.
 constexpr std::chrono::minutes kCopyGrace{10};
+/// Guests can write this much between two checks of the free space.
+constexpr std::uint64_t kMinHeadroom = 2 * kGigabyte;
+
+/// Each pass of the reconciler copies the names, and gossip announces fewer than these.
+constexpr std::size_t kMaxStoredNames = 200;
+
+std::string ImageNameOf(const std::string& sha256) { return "#sha256=" + sha256; }
 
 /// The nodes that are not lost, with their unreserved space.
 std::vector<CopyNode> ToCopyNodes(std::vector<NodeRecord> rows, const ClusterView& view,
@@ -54,18 +62,21 @@ std::uint64_t RoomOfSuccessors(const store::Picture& rows, const ShelfSettings& 
   return room;
 }
 
+std::set<std::string> DigestsOf(const std::set<std::filesystem::path>& images) {
+  std::set<std::string> digests;
+  for (const std::filesystem::path& image : images) digests.insert(image.stem());
+  return digests;
+}
+
 /// The digests of the images that disks on this host are based on. A row can name another one, if
 /// the node died before it had recorded the right one.
 Result<std::set<std::string>> ImagesBelowDisks(const ShelfSettings& settings) {
   const std::filesystem::path instances = settings.folder.parent_path() / "instances";
   std::set<std::string> digests;
   std::error_code error;
-  for (std::filesystem::recursive_directory_iterator entry(instances, error), end;
-       !error && entry != end; entry.increment(error)) {
-    if (entry->path().extension() != ".qcow2") continue;
-    const auto backing = images::ReadBackingFile(entry->path());
-    if (backing && *backing) digests.insert((*backing)->stem());
-  }
+  for (std::filesystem::directory_iterator entry(instances, error), end; !error && entry != end;
+       entry.increment(error))
+    digests.merge(DigestsOf(images::BackingFilesIn(entry->path())));
   if (!error || error == std::errc::no_such_file_or_directory) return digests;
   return Fail(Code::kInternal, "cannot list {}: {}", instances.string(), error.message());
 }
@@ -173,7 +184,7 @@ Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token
   }
   log::Info("blob copied blob={} node={} bytes={}", blob.uuid, from->node, from->bytes);
   // The file was compared with the row, which has the digest of the blob.
-  return files_.Keep(part, images::Digests{blob.sha256, blob.sha512}, from->file_sha256);
+  return files_.KeepOwn(part, images::Digests{blob.sha256, blob.sha512}, from->file_sha256);
 }
 
 Result<images::BlobFile> BlobShelf::StoreFileOf(const images::CachedImage& image,
@@ -209,7 +220,7 @@ Result<Blob> BlobShelf::StoreImage(const std::string& sha256) {
 
 // The scheduler promises all but the reserve. So files may use half of it, or else a node whose
 // room is all promised could not fetch the images for those disks.
-std::uint64_t BlobShelf::KeptFree() const {
+std::uint64_t BlobShelf::Promised() const {
   const auto rows = rows_.Last();
   std::uint64_t promised = 0;
   for (const Instance* const instance : rows->List({.node = settings_.self})) {
@@ -219,10 +230,23 @@ std::uint64_t BlobShelf::KeptFree() const {
   return std::max(settings_.reserve_bytes, promised + settings_.reserve_bytes / 2);
 }
 
+std::uint64_t BlobShelf::Headroom(std::uint64_t promised) const {
+  return std::min(promised, std::max(settings_.reserve_bytes, kMinHeadroom));
+}
+
+// Most guests never fill their disks, so a promise alone erases nobody's kept disks.
+std::uint64_t BlobShelf::KeptFree() const {
+  const std::uint64_t promised = Promised();
+  return std::max(Headroom(promised),
+                  promised - std::min(promised, disposal_.KeptContents().bytes));
+}
+
+Result<std::uint64_t> BlobShelf::ShortOf(std::uint64_t wanted) const {
+  return wanted - std::min(wanted, TRY(compute::ReadDiskSpace(settings_.folder)).free_bytes);
+}
+
 Result<std::uint64_t> BlobShelf::Missing(std::uint64_t more) const {
-  const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.folder)).free_bytes;
-  const std::uint64_t wanted = KeptFree() + more;
-  return wanted - std::min(wanted, free);
+  return ShortOf(KeptFree() + more);
 }
 
 Result<CopyPlan> BlobShelf::PlanFor(const std::vector<BlobCopies>& blobs) {
@@ -237,14 +261,36 @@ Result<CopyPlan> BlobShelf::PlanFor(const std::vector<BlobCopies>& blobs) {
 
 Result<CopyPlan> BlobShelf::Plan() {
   TRY(ForgetEnded());
+  TRY(CountDeleted());
   const auto blobs = TRY(store_.blob_copies.List());
   std::vector<std::string> names;
   for (const BlobCopies& blob : blobs) {
+    if (names.size() == kMaxStoredNames) break;
     if (!blob.sha256.empty() && blob.holders.contains(settings_.self))
-      names.push_back("#sha256=" + blob.sha256);
+      names.push_back(ImageNameOf(blob.sha256));
   }
   stored_names_.Write(std::move(names));
   return PlanFor(blobs);
+}
+
+Result<CopyPlan> BlobShelf::Offer(const BlobId& blob) {
+  const BlobCopies copies = TRY(store_.blob_copies.Find(blob));
+  AddName(copies.sha256);
+  CopyPlan plan = TRY(PlanFor({copies}));
+  for (const NodeId& node : plan.others) {
+    TRY(store_.blob_copies.Begin(blob, node));
+    wake_other_(node);
+  }
+  return plan;
+}
+
+void BlobShelf::AddName(const std::string& sha256) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names = *stored_names_.Read();
+  std::erase(names, ImageNameOf(sha256));
+  names.insert(names.begin(), ImageNameOf(sha256));
+  names.resize(std::min(names.size(), kMaxStoredNames));
+  stored_names_.Write(std::move(names));
 }
 
 std::map<NodeId, bool> BlobShelf::DrainedByNode() const {
@@ -254,38 +300,81 @@ std::map<NodeId, bool> BlobShelf::DrainedByNode() const {
   return drained;
 }
 
-// If a crash ended a copy, or its end could not be recorded, the other nodes would wait for it for
-// ever.
+Result<std::vector<BlobId>> BlobShelf::Requested() {
+  auto recorded = TRY(store_.blob_copies.ComingTo(settings_.self));
+  const std::lock_guard lock(mutex_);
+  std::erase_if(recorded, [this](const BlobId& blob) { return under_way_.contains(blob); });
+  return recorded;
+}
+
+// If a crash ended a copy, its end could not be recorded, or a request was not heard, the other
+// nodes would wait for it for ever.
 Result<void> BlobShelf::ForgetEnded() {
-  const auto recorded = TRY(store_.blob_copies.ComingTo(settings_.self));
-  std::set<BlobId> under_way;
-  {
-    const std::lock_guard lock(mutex_);
-    under_way = under_way_;
-  }
-  for (const BlobId& blob : recorded) {
-    if (!under_way.contains(blob))
-      TRY(store_.blob_copies.End(blob, settings_.self, /*here=*/false));
-  }
+  for (const BlobId& blob : TRY(Requested()))
+    TRY(store_.blob_copies.End(blob, settings_.self, /*here=*/false));
   return {};
 }
 
 Result<std::set<std::string>> BlobShelf::ImagesInUse(const store::FreshRows& /*rows*/) const {
   auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
+  // Disks move in both directions, so this would miss them with only one reading of the kept ones.
+  in_use.merge(DigestsOf(disposal_.KeptContents().images));
   in_use.merge(ImagesInLostFound(settings_));
   in_use.merge(TRY(ImagesBelowDisks(settings_)));
+  in_use.merge(DigestsOf(disposal_.KeptContents().images));
   return in_use;
 }
 
-Result<void> BlobShelf::EvictDisksAndImages(const store::FreshRows& rows, std::uint64_t more) {
-  // A file that would not fit anyway costs nobody an undo.
-  if (more == 0 || TRY(Missing(more)) <= Reclaimable() + RoomOfSuccessors(*rows, settings_))
-    TRY(disposal_.EvictDisks(rows, [&]() -> Result<bool> { return TRY(Missing(more)) > 0; }));
+Result<void> BlobShelf::EvictImages(const store::FreshRows& rows, std::uint64_t more) {
   const std::uint64_t missing = TRY(Missing(more));
   if (missing == 0) return {};
   const auto in_use = TRY(ImagesInUse(rows));
   const std::uint64_t freed = TRY(cache_.Evict(missing, in_use));
   if (freed > 0) log::Info("images evicted bytes={}", freed);
+  return {};
+}
+
+Result<void> BlobShelf::EvictKeptDisks(const store::FreshRows& rows, std::uint64_t more,
+                                       const NamespaceId& needy) {
+  // A file that would not fit anyway costs nobody an undo.
+  if (more > 0 &&
+      TRY(ShortOf(Promised() + more)) > Reclaimable() + RoomOfSuccessors(*rows, settings_))
+    return {};
+  const auto needs_space = [&]() -> Result<bool> {
+    TRY(EvictImages(rows, more));  // The last disks may have been the only ones to need one.
+    return TRY(more > 0 ? Missing(more) : ShortOf(Headroom(Promised()))) > 0;
+  };
+  TRY(disposal_.EvictKept(rows, needy.empty() ? FastestGrowing() : needy, needs_space));
+  return EvictImages(rows, more);
+}
+
+std::map<NamespaceId, std::int64_t> BlobShelf::ClaimsByNamespace(bool with_new) const {
+  std::map<NamespaceId, std::int64_t> claims;
+  const auto rows = rows_.Last();
+  for (const Instance* const instance : rows->List({.node = settings_.self})) {
+    if (!TakesRoom(*instance) || (IsUnderConstruction(instance->state) && !with_new)) continue;
+    // Both a new disk and a write to a disk increase this.
+    claims[instance->spec.name_space] +=
+        2 * DiskTotalGb(*instance) * static_cast<std::int64_t>(kGigabyte) -
+        static_cast<std::int64_t>(UnusedRoomOf(*instance, settings_));
+  }
+  return claims;
+}
+
+NamespaceId BlobShelf::FastestGrowing() const {
+  std::map<NamespaceId, std::int64_t> growth = ClaimsByNamespace(/*with_new=*/true);
+  const auto earlier = earlier_claims_.Read();
+  for (const auto& [name, bytes] : *earlier) growth[name] -= bytes;
+  const auto most =
+      std::ranges::max_element(growth, {}, [](const auto& one) { return one.second; });
+  return most != growth.end() && most->second > 0 ? most->first : NamespaceId();
+}
+
+Result<void> BlobShelf::KeepHeadroom() {
+  const bool is_short =
+      disposal_.KeptContents().bytes > 0 && TRY(ShortOf(Headroom(Promised()))) > 0;
+  if (is_short) TRY(MakeRoom());
+  earlier_claims_.Write(ClaimsByNamespace(/*with_new=*/false));
   return {};
 }
 
@@ -310,18 +399,21 @@ Result<std::vector<BlobId>> BlobShelf::EvictSurplus(std::uint64_t more) {
   return asked;
 }
 
-Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
+Result<void> BlobShelf::MakeRoom(std::uint64_t more, const NamespaceId& needy) {
   if (TRY(Missing(more)) == 0) return {};
   // Fails if the database is another cluster's, in which no image would be in use.
   const store::FreshRows rows = TRY(rows_.Fresh());
-  TRY(EvictDisksAndImages(rows, more));
+  // The other steps may still help if the database cannot write.
+  log::IfFailed("ending deleted blobs", disposal_.EndDeletedBlobs(rows));
+  TRY(RemoveEnded(rows));
+  TRY(EvictImages(rows, more));
   if (TRY(Missing(more)) == 0) return {};
   if (const auto asked = TRY(EvictSurplus(more)); !asked.empty()) {
     TRY(AwaitVerification(asked));
     TRY(EvictSurplus(more));
   }
   if (TRY(Missing(more)) == 0) return {};
-  return EvictDisksAndImages(rows, more);  // They may be enough now.
+  return EvictKeptDisks(rows, more, needy);
 }
 
 Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
@@ -340,9 +432,8 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
 std::uint64_t BlobShelf::Reclaimable() const {
   auto in_use = ImagesBelowDisks(settings_);
   if (!in_use) return 0;
-  const std::uint64_t of_disks = disposal_.Reclaimable(*in_use);
   in_use->merge(ImagesInLostFound(settings_));
-  return of_disks + cache_.Evictable(*in_use);
+  return disposal_.KeptContents().bytes + cache_.Evictable(*in_use) + deleted_bytes_;
 }
 
 Result<void> BlobShelf::RecordHeld() {

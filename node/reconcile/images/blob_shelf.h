@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -79,6 +80,8 @@ class BlobShelf {
 
   /// Rereads a blob or an image, and returns whether it is good. If not, it no longer counts.
   Result<bool> Verify(const std::filesystem::path& file, const std::stop_token& stop);
+  /// The files here that a difference or a thin image adds to, unless they are damaged.
+  Result<std::vector<std::filesystem::path>> BasesInUse() const;
   /// Returns false if they were asked recently.
   Result<bool> AskOthersToVerify(const BlobId& blob);
   /// Returns the files that are marked as damaged. Tells the database and the owners of changes.
@@ -92,21 +95,35 @@ class BlobShelf {
 
   /// Decides which blobs to copy.
   Result<CopyPlan> Plan();
+  /// Plans for one blob of this node, and asks the nodes that should copy it.
+  Result<CopyPlan> Offer(const BlobId& blob);
+  /// The blobs that the database expects this node to copy, and that it is not copying.
+  Result<std::vector<BlobId>> Requested();
+  /// Adds a stored blob of this node to Names(), without waiting for a Plan().
+  void AddName(const std::string& sha256);
   /// A change of this calls for a new plan. Thread: any.
   std::map<NodeId, bool> DrainedByNode() const;
 
   /// The bytes that no image, upload or snapshot may take: the reserve, and the room that disks
-  /// were promised and have not used yet.
+  /// were promised and have not used yet. Kept disks can stand in for the latter.
   std::uint64_t KeptFree() const;
-  /// If less than KeptFree() and `more` bytes are free, deletes disks that are kept for an undo,
-  /// then images that no instance here uses, and then files of which other nodes have enough
-  /// verified copies.
-  Result<void> MakeRoom(std::uint64_t more = 0);
+  /// If less than KeptFree() and `more` bytes are free, deletes files that their owners have
+  /// deleted, then images that no disk here uses, then files of which other nodes have enough
+  /// verified copies, and then kept disks. Those of `needy` go first. By default, that is the
+  /// namespace whose disks have grown most since KeepHeadroom().
+  Result<void> MakeRoom(std::uint64_t more = 0, const NamespaceId& needy = {});
+  /// Calls MakeRoom() if guests are about to need the space of kept disks. Call it every few
+  /// seconds.
+  Result<void> KeepHeadroom();
 
   /// MakeRoom(), and kNoCapacity if that was not enough.
   Result<void> EnsureRoom(std::uint64_t bytes);
 
-  /// The size of the cached images that no disk here uses, and of the disks kept for an undo.
+  /// Removes the files and the cached images of blobs that have ended at their owners' wish.
+  Result<void> RemoveEnded(const store::FreshRows& rows);
+
+  /// The size of the cached images that no instance here uses, of the kept disks, and of
+  /// the files that their owners had deleted at the last Plan() or RemoveEnded().
   std::uint64_t Reclaimable() const;
 
   /// Tells the database which images and stored blobs are on this node.
@@ -126,10 +143,21 @@ class BlobShelf {
                                        std::optional<images::Digests> digests);
   Result<CopyPlan> PlanFor(const std::vector<BlobCopies>& blobs);
   Result<void> ForgetEnded();
-  Result<void> EvictDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
+  Result<void> CountDeleted();
+  Result<void> EvictImages(const store::FreshRows& rows, std::uint64_t more);
+  Result<void> EvictKeptDisks(const store::FreshRows& rows, std::uint64_t more,
+                              const NamespaceId& needy);
+  /// Returns a measure of the disk space that each namespace has here. Only its changes matter.
+  std::map<NamespaceId, std::int64_t> ClaimsByNamespace(bool with_new) const;
+  NamespaceId FastestGrowing() const;
   /// Returns the blobs that stay for now, because this call has asked others to verify them.
   Result<std::vector<BlobId>> EvictSurplus(std::uint64_t more);
   Result<void> AwaitVerification(const std::vector<BlobId>& blobs);
+  /// The bytes that would have to stay free if there were no kept disks.
+  std::uint64_t Promised() const;
+  /// The part of those that must really be free, so that guests can go on writing.
+  std::uint64_t Headroom(std::uint64_t promised) const;
+  Result<std::uint64_t> ShortOf(std::uint64_t wanted) const;
   Result<std::uint64_t> Missing(std::uint64_t more) const;
 
   const ShelfSettings settings_;
@@ -142,9 +170,11 @@ class BlobShelf {
   const ReadCluster cluster_;
   const std::function<void(const NodeId&)> wake_other_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  /// The stored blobs in lasting use that were here at the last Plan(), as names of images.
+  /// Stored blobs in lasting use that are here, as names of images.
   Published<std::vector<std::string>> stored_names_;
-  std::mutex mutex_;  // guards under_way_
+  Published<std::map<NamespaceId, std::int64_t>> earlier_claims_;
+  std::atomic<std::uint64_t> deleted_bytes_ = 0;
+  std::mutex mutex_;  // guards under_way_, and makes AddName() atomic
   std::set<BlobId> under_way_;
   std::mutex damage_mutex_;                  // guards damaged_
   std::set<std::filesystem::path> damaged_;  ///< as last recorded

@@ -30,6 +30,14 @@ Result<std::set<std::filesystem::path>> BlobShelf::RecordDamage() {
   return now;
 }
 
+Result<std::vector<std::filesystem::path>> BlobShelf::BasesInUse() const {
+  std::vector<std::filesystem::path> bases;
+  for (const std::string& sha256 : TRY(store_.blob_copies.BasesOn(settings_.self))) {
+    if (const auto file = files_.Find(sha256)) bases.push_back(*file);
+  }
+  return bases;
+}
+
 Result<bool> BlobShelf::AskOthersToVerify(const BlobId& blob) {
   const bool is_news = TRY(store_.blob_copies.AskToVerify(blob, settings_.self));
   if (is_news) std::ranges::for_each(TRY(store_.blob_copies.Verifying(blob)), wake_other_);

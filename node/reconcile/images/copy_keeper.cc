@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/log.h"
+#include "node/base/request_scope.h"
 
 namespace sf::reconcile {
 namespace {
@@ -14,7 +15,9 @@ constexpr int kPauseTicks = 10;  ///< between plans that others cause
 constexpr int kCopyTicks = 30;   ///< until a failed copy is retried
 constexpr int kRetryTicks = 3;
 constexpr int kOverdueTicks = 120;
-constexpr int kNewBlobTicks = 60;  ///< A later use is found by the periodic plan.
+/// A file for a guest is an artifact for a moment, so a new blob waits for the next tick.
+constexpr std::chrono::milliseconds kFirstUse{500};
+constexpr std::chrono::seconds kLastUse{60};  ///< A later use is found by the periodic plan.
 
 }  // namespace
 
@@ -25,11 +28,12 @@ CopyKeeper::CopyKeeper(Options options)
       shelf_(options.shelf),
       fetcher_(options.fetcher),
       most_copies_(options.most_copies),
-      wake_other_(std::move(options.wake_other)),
       on_plan_(std::move(options.on_plan)),
       looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }),
       following_(options.loop, options.workers, "new blobs", /*period_ticks=*/1,
-                 [this] { return FollowNewBlobs(); }) {
+                 [this] { return FollowNewBlobs(); }),
+      hearing_(options.loop, options.workers, "requested copies", /*period_ticks=*/0,
+               [this] { return HearRequests(); }) {
   options.metrics.Gauge("shakenfist_blob_copies_under_way",
                         "Stored blobs that this node copies just now.", under_way_);
   options.metrics.Gauge(
@@ -59,51 +63,78 @@ void CopyKeeper::Tick() {
 void CopyKeeper::Stop() {
   looking_.Stop();
   following_.Stop();
+  hearing_.Stop();
   stop_.request_stop();
 }
 
-// A new blob waits for one tick, because a file for a guest is an artifact for a moment.
 PeriodicJob::Finish CopyKeeper::FollowNewBlobs() {
-  using enum store::BlobUse;
-  bool needs_plan = false;
-  for (const auto& [blob, age] : std::exchange(new_blobs_, {})) {
-    const store::BlobUse use = store_.blob_copies.UseOf(blob).value_or(kLasting);
-    if (use == kLasting || (use == kTransfer && shelf_.DrainedByNode()[store_.self]))
-      needs_plan = true;
-    if (use == kNone && age < kNewBlobTicks) new_blobs_[blob] = age + 1;
+  const auto now = Clock::now();
+  for (const Blob& blob : store_.blobs.TakeStored())
+    new_blobs_[blob.uuid] = {.stored_at = now, .due = blob.is_snapshot() ? now : now + kFirstUse};
+  for (auto& [id, blob] : std::exchange(new_blobs_, {})) {
+    if (blob.due > now || Follow(id, blob)) new_blobs_[id] = blob;
   }
-  for (const BlobId& blob : store_.blobs.TakeStored()) new_blobs_[blob] = 0;
-  if (!needs_plan) return [] {};
-  stored_here_ = true;
-  return [this] { looking_.Begin(); };
+  return [] {};
+}
+
+bool CopyKeeper::Follow(const BlobId& id, NewBlob& blob) {
+  using enum store::BlobUse;
+  const auto now = Clock::now();
+  const store::BlobUse use = store_.blob_copies.UseOf(id).value_or(kLasting);
+  if (use == kTransfer && !shelf_.DrainedByNode()[store_.self]) return false;
+  const bool is_recent = now < blob.stored_at + kLastUse;
+  if (use == kNone) return is_recent && !blob.was_offered;
+  const auto plan = shelf_.Offer(id);
+  if (!plan) return is_recent;
+  if (plan->too_few.empty()) return false;
+  if (std::exchange(blob.was_offered, true) || plan->others.empty()) {
+    Wake();  // The plans keep trying, and report it.
+    return false;
+  }
+  blob.due = now + std::chrono::seconds(kCopyTicks);
+  return true;
+}
+
+PeriodicJob::Finish CopyKeeper::HearRequests() {
+  return [this, heard = shelf_.Requested().value_or(std::vector<BlobId>())] {
+    const std::size_t known = requested_.size();
+    for (const BlobId& blob : heard) {
+      if (!std::ranges::contains(requested_, blob)) requested_.push_back(blob);
+    }
+    if (requested_.size() == known) return Wake();
+    CopyRequested();
+  };
+}
+
+void CopyKeeper::CopyRequested() {
+  for (const BlobId& blob : requested_) Copy(blob);
 }
 
 PeriodicJob::Finish CopyKeeper::Look() {
-  const bool stored_here = stored_here_.exchange(false);
   const std::uint64_t digests = shelf_.late_digests();
   // The next image, or the maintenance, repeats it after an error.
   if (digests_.exchange(digests) != digests) (void)shelf_.RecordHeld();
-  return [this, stored_here, plan = shelf_.Plan()] { OnLooked(plan, stored_here); };
+  return [this, plan = shelf_.Plan()] { OnLooked(plan); };
 }
 
-void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
+void CopyKeeper::OnLooked(const Result<CopyPlan>& plan) {
   looking_.NoteResult(plan);
   looked_at_ = ticks_;
   std::string error = plan ? "" : plan.error().message;
   if (plan && plan->without_room > 0) error = "no node has room for more copies of some blobs";
   if (error_.Changes(error)) log::Warn("blobs lack copies error={}", error);
-  if (!plan && stored_here) stored_here_ = true;
-  if (!plan || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
+  // Nothing wakes this when an unreachable node answers again.
+  if (!plan || !plan->too_few.empty() || plan->out_of_reach > 0) looking_.BeginIn(kCopyTicks);
   if (!plan) return;
   on_plan_();
   too_few_ = plan->too_few.size();
   CountOverdue(plan->too_few);
   out_of_reach_ = plan->out_of_reach;
-  if (stored_here) std::ranges::for_each(plan->others, wake_other_);
   std::erase_if(failed_, [&](const auto& one) {
     return !copying_.contains(one.first) && !std::ranges::contains(plan->to_copy, one.first);
   });
   for (const BlobId& blob : plan->to_copy) Copy(blob);
+  CopyRequested();
 }
 
 void CopyKeeper::CountOverdue(const std::set<BlobId>& too_few) {
@@ -122,8 +153,12 @@ void CopyKeeper::Copy(const BlobId& blob) {
   if (failed != failed_.end() && failed->second.again_at > ticks_) {
     return looking_.BeginIn(failed->second.again_at - ticks_);
   }
-  const bool taken = workers_.Submit("copy " + blob.value, [this, blob] {
-    loop_.Post([this, blob, copied = Bring(blob)] { OnCopied(blob, copied); });
+  const bool is_requested = std::ranges::contains(requested_, blob);
+  const bool taken = workers_.Submit("copy " + blob.value, [this, blob, is_requested] {
+    const Result<void> copied = Bring(blob);
+    // The request would stay if the file was here already. The next plan ends it after an error.
+    if (is_requested) (void)store_.blob_copies.End(blob, store_.self, /*here=*/false);
+    loop_.Post([this, blob, copied] { OnCopied(blob, copied); });
   });
   if (taken) copying_.insert(blob);
   under_way_ = copying_.size();
@@ -134,14 +169,20 @@ Result<void> CopyKeeper::Bring(const BlobId& blob) {
   if (found.empty()) return {};
   if (!found[0].blob.stored) return fetcher_.CopyImage(found[0].blob, stop_.get_token());
   TRY(shelf_.Bring(found[0].blob, stop_.get_token()));
+  shelf_.AddName(found[0].blob.sha256);
+  // After an error, the next snapshot displaces the old one.
+  const ActorScope acting({"reconciler"});
+  log::IfFailed("deleting displaced snapshots", store_.named_snapshots.NoteReplica(blob));
   return {};
 }
 
-// Each end causes a new plan, which includes copies that had to wait for a free place.
+// A new plan retries a failure, includes copies that had to wait for a free place, and corrects the
+// metrics. A request that was simply met needs none.
 void CopyKeeper::OnCopied(const BlobId& blob, const Result<void>& copied) {
   copying_.erase(blob);
   under_way_ = copying_.size();
-  looking_.BeginIn(1);
+  if (std::erase(requested_, blob) == 0 || !copied || too_few_ > 0) looking_.BeginIn(1);
+  CopyRequested();
   if (copied) {
     failed_.erase(blob);
     return;

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
 #include <stop_token>
+#include <vector>
 
 #include "node/base/event_loop.h"
 #include "node/base/metrics.h"
@@ -23,12 +25,11 @@ namespace sf::reconcile {
 /// plans, makes its copies, a few at a time, and plans again. Several wake-ups count as one, and a
 /// lost wake-up costs at most one period.
 ///
+/// A plan reads all blobs, so a new blob does without one: its node asks others to copy it.
+///
 /// Thread: loop, but for Wake(). Invariant: one look at a time, one job per blob at a time.
 class CopyKeeper {
  public:
-  /// Asks another node to plan. The hint may be lost.
-  using WakeOther = std::function<void(const NodeId&)>;
-
   struct Options {
     EventLoop& loop;
     WorkerPool& workers;
@@ -36,7 +37,6 @@ class CopyKeeper {
     BlobShelf& shelf;
     ImageFetcher& fetcher;
     std::size_t most_copies = 0;
-    WakeOther wake_other;
     std::function<void()> on_plan;  ///< Thread: loop.
     Metrics& metrics;
   };
@@ -45,6 +45,10 @@ class CopyKeeper {
 
   /// Blobs, nodes or their files may have changed. Frequent calls are combined. Thread: any.
   void Wake();
+  /// Another node may have asked for a copy. If not, this does Wake().
+  void OnNudge() { hearing_.Begin(); }
+  /// Offers the files of a snapshot now, and not at the next tick.
+  void OnSnapshotTaken() { following_.Begin(); }
   PeriodicJob& job() { return looking_; }
   /// Call every second. Plans if there was a reason, and at the latest a whole period after the
   /// last time.
@@ -65,9 +69,21 @@ class CopyKeeper {
     int again_at = 0;
   };
 
+  using Clock = std::chrono::steady_clock;
+
+  struct NewBlob {
+    Clock::time_point stored_at;
+    Clock::time_point due;
+    bool was_offered = false;
+  };
+
   PeriodicJob::Finish FollowNewBlobs();  // worker
-  PeriodicJob::Finish Look();            // worker
-  void OnLooked(const Result<CopyPlan>& plan, bool stored_here);
+  /// Returns whether it must be looked at again.
+  bool Follow(const BlobId& id, NewBlob& blob);  // worker
+  PeriodicJob::Finish HearRequests();            // worker
+  void CopyRequested();
+  PeriodicJob::Finish Look();  // worker
+  void OnLooked(const Result<CopyPlan>& plan);
   void CountOverdue(const std::set<BlobId>& too_few);
   void Copy(const BlobId& blob);
   Result<void> Bring(const BlobId& blob);  // worker
@@ -79,18 +95,18 @@ class CopyKeeper {
   BlobShelf& shelf_;
   ImageFetcher& fetcher_;
   const std::size_t most_copies_;
-  const WakeOther wake_other_;
   const std::function<void()> on_plan_;
 
   PeriodicJob looking_;
   PeriodicJob following_;
-  /// Blobs that were stored here and have no use yet, with their ages in ticks. Of following_.
-  std::map<BlobId, int> new_blobs_;
+  PeriodicJob hearing_;
+  /// Blobs that were stored here, and still lack a use or a replica. Of following_.
+  std::map<BlobId, NewBlob> new_blobs_;
   int ticks_ = 0;
   int looked_at_ = 0;                       ///< in ticks
-  std::atomic<bool> stored_here_ = false;   ///< a blob that needs replicas, since the last look
   std::atomic<std::uint64_t> digests_ = 0;  ///< late digests of images at the last look
   std::map<NodeId, bool> drained_;          ///< at the last tick
+  std::vector<BlobId> requested_;           ///< by other nodes, until the end of the first attempt
   std::set<BlobId> copying_;
   std::map<BlobId, Failure> failed_;
   std::map<BlobId, int> lacking_since_;  ///< in ticks

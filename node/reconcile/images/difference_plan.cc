@@ -18,11 +18,12 @@ bool IsWholeHere(const Blob& blob, const images::BlobFiles& files) {
 
 }  // namespace
 
-Result<Differences> PlanDifferences(const InstanceId& id, const std::vector<std::string>& devices,
-                                    const CheckpointRecord& checkpoint,
-                                    const std::vector<NamedSnapshot>& snapshots,
-                                    const images::BlobFiles& files,
-                                    compute::Hypervisor& hypervisor) {
+Result<DifferencePlan> PlanDifferences(const InstanceId& id,
+                                       const std::vector<std::string>& devices,
+                                       const CheckpointRecord& checkpoint,
+                                       const std::vector<NamedSnapshot>& snapshots,
+                                       const images::BlobFiles& files,
+                                       compute::Hypervisor& hypervisor) {
   if (checkpoint.differences + 1 >= kFullCopyPeriod)
     return Fail(Code::kConflict, "its base has had {} differences", checkpoint.differences);
   // A base that no snapshot needs any more was deleted by its owner, and must not return.
@@ -34,7 +35,7 @@ Result<Differences> PlanDifferences(const InstanceId& id, const std::vector<std:
   if (earlier == snapshots.end()) return Fail(Code::kNotFound, "its base was deleted");
 
   const auto changed = TRY(hypervisor.ChangedBytes(id, checkpoint.name));
-  Differences differences;
+  DifferencePlan plan;
   std::uint64_t base_bytes = 0;
   std::uint64_t changed_bytes = 0;
   for (const std::string& device : devices) {
@@ -43,13 +44,13 @@ Result<Differences> PlanDifferences(const InstanceId& id, const std::vector<std:
       return Fail(Code::kCorrupt, "the base of {} is damaged, or not on this node", device);
     if (!changed.contains(device))
       return Fail(Code::kCorrupt, "the changes of {} are not known", device);
-    differences[device] = {base->second.uuid, changed.at(device)};
+    plan.bases[device] = base->second.uuid;
     base_bytes += static_cast<std::uint64_t>(base->second.size);
     changed_bytes += changed.at(device);
   }
-  if (changed_bytes > base_bytes / kBaseToDifference)
-    return Fail(Code::kTooLarge, "more than a fifth has changed since its base");
-  return differences;
+  plan.bytes = std::min(changed_bytes, base_bytes / kBaseToDifference);
+  plan.may_outgrow = changed_bytes > plan.bytes;
+  return plan;
 }
 
 }  // namespace sf::reconcile

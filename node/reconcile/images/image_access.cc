@@ -97,6 +97,7 @@ bool ImageAccess::IsPrivate(const images::Server& server) const {
   if (const auto floating = rows->networks.find(kFloatingNetwork); floating != rows->networks.end())
     own.push_back(ToString(floating->second->netblock));
   if (options_.publish_address) own.push_back(ToString(*options_.publish_address));
+  own.append_range(PublicSubnetsOf(rows->nodes));
   for (const Ipv6Address& node : PublicIpv6AddressesOf(rows->nodes))
     own.push_back(ToString(node) + "/64");
   return images::ServerList::Parse(own).value().FindAddress(*address) != nullptr;

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "images/image_file.h"
 #include "images/image_ref.h"
 #include "node/base/log.h"
 
@@ -26,6 +27,17 @@ Blob ToBlob(const images::CachedImage& image) {
   blob.source_format = image.source_format;
   blob.fetched_at = image.fetched_at;
   return blob;
+}
+
+/// The answer in which the source of `image` has delivered it to some node. As in the cache, a
+/// checksum alone finds nothing.
+Result<std::optional<store::KnownImage>> FindDelivery(const store::ImageSourceStore& sources,
+                                                      const images::ImageUrl& image) {
+  auto known = TRY(sources.FindUrl(ToString(image)));
+  if (known || !image.pinned()) return known;
+  known = TRY(sources.FindUrl(image.url));
+  if (known && !image.Accepts(known->blob.sha256, known->blob.sha512)) return std::nullopt;
+  return known;
 }
 
 }  // namespace
@@ -78,9 +90,9 @@ class ImageFetcher::ProgressReport {
                                     static_cast<std::int64_t>(total), with_event, from, readers);
   }
 
-  NodeId from;         ///< which node the bytes come from; empty: the source
-  NodeId copied_from;  ///< which node gave all of them
-  NamespaceScope readers = NamespaceScope::All();
+  NodeId from;             ///< which node the bytes come from; empty: the source
+  NodeId copied_from;      ///< which node gave all of them
+  NamespaceScope readers;  ///< An upload may claim any URL, so nobody sees the progress by default.
 
  private:
   store::ArtifactStore& artifacts_;
@@ -124,7 +136,8 @@ Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_as
   const bool worth_asking = TRY(AskPeers(*source, report, stop));
   const bool must_ask = refresh_asked_us > 0 && !source->pinned();
   if (!must_ask && cache_.FreshEnough(*source)) {
-    return Record(url, TRY(cache_.Fetch(*source, {}, stop)), report, refresh_asked_us);
+    TRY(Record(url, TRY(cache_.Fetch(*source, {}, stop)), report, refresh_asked_us));
+    return source->pinned() ? Tell(ToString(*source)) : Result<void>();
   }
   const Claim claim = TRY(Claim::Take(*this, source->url));
   // The node that asked the source before has recorded the answer.
@@ -167,6 +180,7 @@ Result<void> ImageFetcher::AskSource(const std::string& url, const images::Image
   if (!image->no_disk.empty()) return RecordFile(url, *image, refresh_asked_us);
   TRY(Record(url, *image, report, refresh_asked_us));
   // The location of the file is recorded already, so a node that reads this finds it there.
+  if (source.pinned()) TRY(Tell(ToString(source)));
   return Tell(source.url);
 }
 
@@ -191,8 +205,7 @@ Result<void> ImageFetcher::RecordFailure(const std::string& url, const std::stri
 Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressReport& report,
                                     const std::stop_token& stop) {
   if (image.pinned() && cache_.Find(image)) return true;
-  const auto known = TRY(image.pinned() ? store_.image_sources.FindDigest(image.digest())
-                                        : store_.image_sources.FindUrl(image.url));
+  const auto known = TRY(FindDelivery(store_.image_sources, image));
   if (!known) return true;
   const double heard_at = images::UnixNow() - known->age_s;
   const auto told = cache_.Told(image.url);
@@ -201,7 +214,7 @@ Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressRepor
     const ImageAccess::Verdict verdict = TRY(access_.Judge(store_, ToString(image), known->route));
     if (!verdict.is_wanted) return true;
     report.readers = verdict.permitted;
-    const auto copied = Copy(*known, report, stop);
+    const auto copied = Copy(known->blob, report, stop);
     if (!copied && copied.error().code == Code::kNotReady) return std::unexpected(copied.error());
     if (!copied) {
       log::Info("image not copied url={} error={}", image.url, copied.error().message);
@@ -209,19 +222,16 @@ Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressRepor
     }
   }
   if (image.sha512) cache_.LearnSha512(known->blob.sha256, *image.sha512);
-  if (!image.pinned()) {
-    cache_.Learn({image.url,
-                  {known->etag, known->last_modified},
-                  known->blob.sha256,
-                  heard_at,
-                  known->route});
-  }
+  cache_.Learn({ToString(image),
+                {known->etag, known->last_modified},
+                known->blob.sha256,
+                heard_at,
+                known->route});
   return true;
 }
 
-Result<void> ImageFetcher::Copy(const store::KnownImage& known, ProgressReport& report,
+Result<void> ImageFetcher::Copy(const Blob& blob, ProgressReport& report,
                                 const std::stop_token& stop) {
-  const Blob& blob = known.blob;
   auto holders = copier_.Reachable(TRY(store_.image_sources.Holders(blob.uuid)));
   if (holders.empty()) return Fail(Code::kNotFound, "no reachable node has it");
   TRY(shelf_.EnsureRoom(static_cast<std::uint64_t>(blob.size)));
@@ -370,9 +380,7 @@ Result<void> ImageFetcher::BringBlob(const BlobId& id, Reread reread, ProgressRe
   if (found.empty()) return Fail(Code::kNotFound, "blob {} not found", id);
   const Blob& blob = found[0].blob;
   if (!blob.stored) {
-    const auto known = TRY(store_.image_sources.FindDigest(blob.sha256));
-    if (!known) return Fail(Code::kNotFound, "blob {} not found", id);
-    TRY(Copy(*known, report, stop));
+    TRY(Copy(blob, report, stop));
     return shelf_.RecordHeld();
   }
   std::vector<std::filesystem::path> bases;
@@ -386,8 +394,13 @@ Result<void> ImageFetcher::BringBlob(const BlobId& id, Reread reread, ProgressRe
   // The verdict must be about the blob, and not about a damaged replica.
   if (reread == Reread::kNo) return BringBlob(id, Reread::kYes, report, stop);
   const Error& error = admitted.error();
-  if (error.code == Code::kInvalid || error.code == Code::kCorrupt)
-    TRY(store_.blobs.RecordNoDisk(id, Inspection::kNoDisk, error.message));
+  if (error.code == Code::kInvalid || error.code == Code::kCorrupt) {
+    // Each message that quotes the reason says itself that the file is not a disk image.
+    std::string_view reason = error.message;
+    if (reason.starts_with(images::kNotADiskImage))
+      reason.remove_prefix(images::kNotADiskImage.size());
+    TRY(store_.blobs.RecordNoDisk(id, Inspection::kNoDisk, std::string(reason)));
+  }
   return Fail(error.code, "blob {}: {}", id, error.message);
 }
 

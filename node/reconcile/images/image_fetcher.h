@@ -92,8 +92,7 @@ class ImageFetcher {
   /// all that have it have failed, and need not be asked again.
   Result<bool> AskPeers(const images::ImageUrl& image, ProgressReport& report,
                         const std::stop_token& stop);
-  Result<void> Copy(const store::KnownImage& known, ProgressReport& report,
-                    const std::stop_token& stop);
+  Result<void> Copy(const Blob& blob, ProgressReport& report, const std::stop_token& stop);
   Result<void> Record(const std::string& url, const images::CachedImage& image,
                       const ProgressReport& report, std::int64_t refresh_asked_us);
   /// Records a file that is not a disk image, and fails the instances that wait for one.

@@ -143,8 +143,8 @@ Result<void> ReplicaRepair::Repair(const fs::path& file) {
 }
 
 Result<void> ReplicaRepair::FetchFromSource(const Blob& blob) {
-  const auto source = images::ParseImageSource(TRY(store_.blobs.NameOf(blob.uuid)));
-  if (!source || images::BlobOf(*source) || changed_at_source_.contains(blob.uuid))
+  const auto source = images::ParseImageUrl(TRY(store_.blobs.SourceOf(blob.uuid)));
+  if (!source || changed_at_source_.contains(blob.uuid))
     return Fail(Code::kNotFound, "no good copy is available from another node or from its source");
   const auto image = cache_.Fetch({source->url, blob.sha256}, {}, stop_.get_token());
   if (image) return {};

@@ -38,7 +38,7 @@ class ReplicaRepair {
 
   /// This job only looks for marks, so a long repair or verification is no stall.
   PeriodicJob& job() { return watching_; }
-  void LookForRequests() { verifying_.Begin(); }
+  void LookForRequests() { verifying_.Wake(); }  ///< Thread: any.
   /// Call every second.
   void Tick();
   void Stop();

@@ -4,8 +4,7 @@
 #include <algorithm>
 #include <fstream>
 #include <functional>
-#include <future>
-#include <system_error>
+#include <ranges>
 #include <utility>
 
 #include "compute/capacity.h"
@@ -17,22 +16,14 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/pause.h"
-#include "node/reconcile/images/difference_plan.h"
-#include "node/store/nodes/upgrade.h"
+#include "node/store/images/uncleaned_disks.h"
 #include "node/types/action.h"
 
 namespace sf::reconcile {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 using std::chrono::seconds;
 
-constexpr auto kMinCopyPoll = std::chrono::milliseconds(25);
-constexpr auto kMaxCopyPoll = std::chrono::milliseconds(200);
-constexpr auto kTellPeriod = seconds(1);
-/// A copy is cancelled if it makes no progress for this long, or if libvirtd reports nothing.
-constexpr auto kStallLimit = seconds(300);
-constexpr auto kOfflineDeadline = std::chrono::hours(6);
 /// Retries, so that a finished copy is not lost if the database is away for a moment.
 constexpr int kRecordAttempts = 60;
 
@@ -60,17 +51,20 @@ Result<void> Mark(const std::filesystem::path& file, const BlobId& blob) {
   return {};
 }
 
-Result<void> CopyFile(const std::filesystem::path& from, const std::filesystem::path& to) {
-  std::error_code error;
-  std::filesystem::copy_file(from, to, error);
-  if (!error) return {};
-  return Fail(Code::kInternal, "cannot copy {}: {}", from.string(), error.message());
-}
-
-void Remove(const std::filesystem::path& file) {
-  std::error_code error;
-  std::filesystem::remove(file, error);
-  if (error) log::Warn("a copy was not removed path={} error={}", file.string(), error.message());
+store::Publication PublicationOf(const Instance& instance, const Snapshot& snapshot) {
+  if (snapshot.saves_image()) {
+    return {.name_space = snapshot.image_namespace,
+            .type = "label",
+            .source_url = LabelUrl(snapshot.image_namespace, snapshot.image_name),
+            .blob = snapshot.blob,
+            .action = Action::kLabelSet};
+  }
+  return {.name_space = instance.spec.name_space,
+          .type = "snapshot",
+          .source_url = SnapshotUrl(instance.uuid, snapshot.device),
+          .blob = snapshot.blob,
+          .action = Action::kSnapshotStored,
+          .extra = {{"instance", instance.uuid.value}}};
 }
 
 }  // namespace
@@ -102,7 +96,7 @@ Result<void> SnapshotTaker::Take(const InstanceId& id, bool running, const std::
   if (const auto aborted = hypervisor_.AbortCopy(id); !aborted) {
     log::Warn("a copy goes on instance={} error={}", id, aborted.error().message);
   }
-  for (const Copy& copy : copies) Remove(copy.file);
+  RemoveFiles(copies);
   log::Warn("snapshot failed instance={} error={}", id, taken.error().message);
   return store_.snapshots.Fail(id, taken.error().message);
 }
@@ -138,17 +132,13 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
     return Fail(Code::kNotReady,
                 "instance {} was started or stopped meanwhile; the snapshot will be retried", id);
   const bool is_named = copies.front().snapshot.is_named;
-  CheckpointRecord checkpoint;
+  Method method;
   TRY(steps.Run("bases", [&]() -> Result<void> {
-    if (is_named && running) checkpoint = TRY(ChooseCheckpoint(instance, copies));
-    return FindBases(copies, running);
+    if (is_named && running) method = TRY(ChooseMethod(instance, copies));
+    return FindBases(instance.spec.name_space, copies);
   }));
-  std::uint64_t total_bytes = 0;
-  TRY(steps.Run("room", [&]() -> Result<void> {
-    total_bytes = TRY(Measure(copies));
-    if (is_named) TRY(CheckQuota(instance, copies, total_bytes));
-    return CheckRoom(total_bytes);
-  }));
+  const std::uint64_t total_bytes =
+      TRY(steps.Run("room", [&] { return CheckSpace(instance, copies, method, running); }));
   TRY(steps.Run("claim", [&] { return store_.snapshots.Claim(id); }));
   if (!flushed && flushed.error().code != Code::kNotReady) {
     (void)store_.events.Add({Action::kSnapshotUnflushed, id, {{"error", flushed.error().message}}});
@@ -157,86 +147,95 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
   const compute::InstanceFiles files(settings_.instances_folder, id);
   if (is_named) TRY(ForgetCheckpoint(files));
   TRY(steps.Run("copy", [&]() -> Result<void> {
-    for (const Copy& copy : copies) Remove(copy.file);
-    return running ? CopyRunning(id, copies, checkpoint, stop)
-                   : CopyStopped(id, copies, total_bytes, stop);
+    if (!running) return CopyStopped(id, copies, total_bytes, stop);
+    auto copied = CopyRunning(id, copies, method, stop);
+    if (copied || !method.difference || copied.error().code != Code::kTooLarge) return copied;
+    method = MakeFull(id, copies, copied.error().message);
+    TRY(CheckSpace(instance, copies, method, running));
+    return CopyRunning(id, copies, method, stop);
   }));
   TRY(steps.Run("keep", [&]() -> Result<void> {
     if (is_named) return KeepNamed(instance, copies, steps, stop);
     for (const Copy& copy : copies) TRY(Keep(instance, copy, steps, stop));
     return {};
   }));
-  if (!checkpoint.name.empty())
-    log::IfFailed("recording a checkpoint", RecordCheckpoint(files, checkpoint));
+  if (!method.checkpoint.name.empty())
+    log::IfFailed("recording a checkpoint", RecordCheckpoint(files, method.checkpoint));
   return {};
 }
 
-Result<CheckpointRecord> SnapshotTaker::ChooseCheckpoint(const Instance& instance,
-                                                         std::vector<Copy>& copies) {
-  CheckpointRecord fresh;
+Result<SnapshotTaker::Method> SnapshotTaker::ChooseMethod(const Instance& instance,
+                                                          std::vector<Copy>& copies) {
+  const InstanceId& id = instance.uuid;
+  const auto last = ReadCheckpoint({settings_.instances_folder, id});
+  if (!last) return MakeFull(id, copies, "it has no base");
   std::vector<std::string> devices;
   for (const Copy& copy : copies) {
-    if (!copy.snapshot.is_disk()) continue;
-    if (devices.empty()) fresh.name = copy.snapshot.blob.value;
-    devices.push_back(copy.snapshot.device);
+    if (copy.snapshot.is_disk()) devices.push_back(copy.snapshot.device);
   }
-  const auto last = ReadCheckpoint({settings_.instances_folder, instance.uuid});
-  if (!last) return fresh;
   const auto snapshots = TRY(store_.named_snapshots.List(instance));
-  const auto plan = [&]() -> Result<Differences> {
-    TRY(store_.database.Transaction<void>(store::CheckAllUpgraded));
-    return PlanDifferences(instance.uuid, devices, *last, snapshots, blobs_, hypervisor_);
-  }();
-  if (!plan) {
-    log::Info("a snapshot is a full copy instance={} reason={}", instance.uuid,
-              plan.error().message);
-    return fresh;
-  }
+  const auto plan = PlanDifferences(id, devices, *last, snapshots, blobs_, hypervisor_);
+  if (!plan) return MakeFull(id, copies, plan.error().message);
   for (Copy& copy : copies) {
     if (!copy.snapshot.is_disk()) continue;
-    copy.base = plan->at(copy.snapshot.device).base;
-    copy.changed_bytes = plan->at(copy.snapshot.device).bytes;
+    copy.base = plan->bases.at(copy.snapshot.device);
+    copy.is_difference = true;
   }
-  return CheckpointRecord{last->name, last->differences + 1};
+  return Method{.checkpoint = {last->name, last->differences + 1}, .difference = *plan};
 }
 
-// libvirt makes thin copies of several running disks at different moments, so these are complete.
-Result<void> SnapshotTaker::FindBases(std::vector<Copy>& copies, bool running) {
-  if (running && copies.size() > 1) return {};
+SnapshotTaker::Method SnapshotTaker::MakeFull(const InstanceId& id, std::vector<Copy>& copies,
+                                              const std::string& reason) {
+  log::Info("a snapshot is a full copy instance={} reason={}", id, reason);
+  Method method;
+  for (Copy& copy : copies) {
+    copy.base = {};
+    copy.is_difference = false;
+    if (copy.snapshot.is_disk() && method.checkpoint.name.empty())
+      method.checkpoint.name = copy.snapshot.blob.value;
+  }
+  return method;
+}
+
+Result<void> SnapshotTaker::FindBases(const NamespaceId& owner, std::vector<Copy>& copies) {
   for (Copy& copy : copies) {
     if (!copy.snapshot.thin || !copy.snapshot.is_disk()) continue;
     const auto image = TRY(images::ReadBackingFile(copy.disk));
     if (!image) continue;
+    // A thin snapshot lets its owner read all files below it, so she needs that right already.
+    const NamespaceId parent = TRY(store_.namespaces.Find(owner)).parent;
+    const auto readable = TRY(store_.blobs.List({.of = {owner},
+                                                 .or_shared = true,
+                                                 .parent = parent,
+                                                 .sha256 = image->stem().string(),
+                                                 .with_readable_bases = true}));
+    if (readable.empty()) continue;
+    // Its base counts for the quota only while an artifact has the difference itself.
+    if (readable[0].blob.is_difference) continue;
     const Blob base = TRY(shelf_.StoreImage(image->stem()));
-    // The owner of a thin snapshot may read all files below it, but a difference may be shared.
-    if (base.is_difference) continue;
     if (TRY(store_.blobs.BasesOf(base.uuid)).size() < kMostBases) copy.base = base.uuid;
   }
   return {};
 }
 
-Result<std::uint64_t> SnapshotTaker::Measure(const std::vector<Copy>& copies) {
-  std::uint64_t needed = 0;
+Result<std::uint64_t> SnapshotTaker::CheckSpace(const Instance& instance,
+                                                const std::vector<Copy>& copies,
+                                                const Method& method, bool running) const {
+  std::uint64_t needed = method.difference ? method.difference->bytes : 0;
   for (const Copy& copy : copies) {
-    if (copy.changed_bytes) {
-      needed += *copy.changed_bytes;
-    } else if (copy.snapshot.is_disk()) {
-      needed += copy.base.empty() ? TRY(images::QemuImgMeasure(copy.disk))
-                                  : TRY(TRY(File::OpenForReading(copy.disk)).Size());
-    }
+    if (!copy.snapshot.is_disk() || copy.is_difference) continue;
+    // A thin copy of a running disk is made from a full one.
+    if (!copy.is_thin() || running) needed += TRY(images::QemuImgMeasure(copy.disk));
+    if (copy.is_thin()) needed += TRY(TRY(File::OpenForReading(copy.disk)).Size());
   }
+  if (copies.front().snapshot.is_named)
+    TRY(store_.named_snapshots.CheckFits(instance, static_cast<std::int64_t>(needed)));
+  TRY(CheckRoom(instance.spec.name_space, needed));
   return needed;
 }
 
-Result<void> SnapshotTaker::CheckQuota(const Instance& instance, const std::vector<Copy>& copies,
-                                       std::uint64_t bytes) const {
-  std::vector<BlobId> bases(copies.size());
-  std::ranges::transform(copies, bases.begin(), &Copy::base);
-  return store_.named_snapshots.CheckFits(instance, static_cast<std::int64_t>(bytes), bases);
-}
-
-Result<void> SnapshotTaker::CheckRoom(std::uint64_t needed) const {
-  (void)shelf_.MakeRoom(needed);  // An error there is not one here, if there is room.
+Result<void> SnapshotTaker::CheckRoom(const NamespaceId& owner, std::uint64_t needed) const {
+  (void)shelf_.MakeRoom(needed, owner);  // Its error does not matter if there is room.
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.instances_folder)).free_bytes;
   const std::uint64_t kept = shelf_.KeptFree();
   if (free >= needed + kept) return {};
@@ -246,107 +245,12 @@ Result<void> SnapshotTaker::CheckRoom(std::uint64_t needed) const {
               needed, settings_.self, free, kept);
 }
 
-Result<void> SnapshotTaker::CopyStopped(const InstanceId& id, const std::vector<Copy>& copies,
-                                        std::uint64_t total_bytes, const std::stop_token& stop) {
-  auto copied = std::async(std::launch::async, [&]() -> Result<void> {
-    for (const Copy& copy : copies) TRY(CopyStoppedDisk(copy, stop));
-    return {};
-  });
-  while (copied.wait_for(kTellPeriod) != std::future_status::ready) {
-    std::uint64_t bytes = 0;
-    for (const Copy& copy : copies) {
-      std::error_code not_begun;
-      const auto size = std::filesystem::file_size(copy.file, not_begun);
-      if (!not_begun) bytes += size;
-    }
-    (void)store_.snapshots.RecordProgress(id, static_cast<std::int64_t>(bytes),
-                                          static_cast<std::int64_t>(std::max(bytes, total_bytes)));
-  }
-  return copied.get();
-}
-
-Result<void> SnapshotTaker::CopyStoppedDisk(const Copy& copy, const std::stop_token& stop) {
-  if (!copy.snapshot.is_disk()) return CopyFile(copy.disk, copy.file);
-  if (copy.base.empty()) {
-    return images::QemuImgConvert(copy.disk, images::DiskFormat::kQcow2, copy.file,
-                                  kOfflineDeadline, stop);
-  }
-  const auto image = TRY(images::ReadBackingFile(copy.disk));
-  return images::QemuImgConvertThin(copy.disk, image.value_or(""), copy.file, kOfflineDeadline,
-                                    stop);
-}
-
-Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<Copy>& copies,
-                                        const CheckpointRecord& checkpoint,
-                                        const std::stop_token& stop) {
-  // A call without an answer may still take effect. Follow() finds out whether it did.
-  const auto unless_refused = [](const Result<void>& begun) -> Result<void> {
-    if (begun || begun.error().code != Code::kUnavailable) return begun;
-    log::Warn("a snapshot waits for libvirt error={}", begun.error().message);
-    return {};
-  };
-  if (const Copy& thin = copies.front(); thin.snapshot.thin && !thin.base.empty()) {
-    TRY(unless_refused(hypervisor_.BeginThinCopy(id, thin.snapshot.device, thin.file)));
-    return Follow(id, stop);
-  }
-  std::vector<compute::DiskCopy> disks;
-  for (const Copy& copy : copies) {
-    if (copy.snapshot.is_disk()) disks.push_back({copy.snapshot.device, copy.file.string()});
-  }
-  const std::string since = checkpoint.differences > 0 ? checkpoint.name : "";
-  std::string new_checkpoint;
-  if (!checkpoint.name.empty() && since.empty()) {
-    log::IfFailed("removing old checkpoints", hypervisor_.RemoveCheckpoints(id));
-    new_checkpoint = compute::CheckpointXml(disks, checkpoint.name);
-  }
-  if (!disks.empty()) {
-    const std::string xml = TRY(compute::CopyXml(disks, templates_, since));
-    TRY(unless_refused(hypervisor_.BeginCopy(id, xml, new_checkpoint)));
-  }
-  // The firmware seldom writes to this file, so its state is practically that of the
-  // disks' moment.
-  for (const Copy& copy : copies) {
-    if (!copy.snapshot.is_disk()) TRY(CopyFile(copy.disk, copy.file));
-  }
-  return disks.empty() ? Result<void>() : Follow(id, stop);
-}
-
-Result<void> SnapshotTaker::Follow(const InstanceId& id, const std::stop_token& stop) {
-  compute::CopyProgress last;
-  Clock::time_point moved = Clock::now();
-  Clock::time_point told = moved;
-  // The period grows slowly, so that the last pause adds little to a short copy.
-  for (auto period = kMinCopyPoll; Pause(period, stop);
-       period = std::min(period + period / 10, kMaxCopyPoll)) {
-    const auto progress = hypervisor_.FollowCopy(id);
-    // libvirtd may be restarting. QEMU makes the copy, and continues.
-    if (!progress && progress.error().code != Code::kUnavailable) {
-      return std::unexpected(progress.error());
-    }
-    if (progress && progress->done) return {};
-    if (progress && progress->bytes != last.bytes) {
-      last = *progress;
-      moved = Clock::now();
-    }
-    if (Clock::now() - moved > kStallLimit) {
-      return Fail(Code::kTimeout, "the copy made no progress for {} s", kStallLimit.count());
-    }
-    if (Clock::now() - told > kTellPeriod) {
-      told = Clock::now();
-      // A figure that is not written is written by the next one.
-      (void)store_.snapshots.RecordProgress(id, static_cast<std::int64_t>(last.bytes),
-                                            static_cast<std::int64_t>(last.total_bytes));
-    }
-  }
-  return Fail(Code::kUnavailable, "node {} was stopped during the snapshot", settings_.self);
-}
-
 Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
   Blob blob;
   blob.uuid = copy.snapshot.blob;
   blob.fetched_at = images::UnixNow();
   blob.depends_on = copy.base;
-  blob.is_difference = copy.changed_bytes.has_value();
+  blob.is_difference = copy.is_difference;
   blob.flushed = copy.snapshot.flushed;
   if (!copy.snapshot.is_disk()) return blob;
   std::uint64_t bytes = 0;
@@ -366,11 +270,20 @@ Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
 Result<Blob> SnapshotTaker::KeepFile(const Copy& copy) {
   Blob blob = TRY(Describe(copy));
   TRY(Mark(copy.file, blob.uuid));
-  const images::BlobFile file = TRY(blobs_.Keep(copy.file));
+  const images::BlobFile file = TRY(blobs_.KeepOwn(copy.file));
   blob.sha256 = file.digests.sha256;
   blob.sha512 = file.digests.sha512;
   blob.size = static_cast<std::int64_t>(file.bytes);
   return blob;
+}
+
+Result<void> SnapshotTaker::RecordFile(const Instance& instance, const Copy& copy, const Blob& blob,
+                                       const std::stop_token& stop) {
+  return Insist<void>(stop, [&]() -> Result<void> {
+    TRY(store_.blobs.Store(settings_.self, blob));
+    if (blob.virtual_size == 0) return {};  // It has UEFI variables or the state of a TPM.
+    return store::NoteIfUncleaned(store_.database, blob.uuid, instance, copy.snapshot.device);
+  });
 }
 
 Result<void> SnapshotTaker::KeepNamed(const Instance& instance, std::vector<Copy> copies,
@@ -384,8 +297,8 @@ Result<void> SnapshotTaker::KeepNamed(const Instance& instance, std::vector<Copy
   for (const Copy& copy : copies) blobs.push_back(TRY(KeepFile(copy)));
   // The rows come last, because a blob without an artifact lasts only for an hour.
   std::vector<BlobId> parts;
-  for (const Blob& blob : blobs) {
-    TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
+  for (const auto& [copy, blob] : std::views::zip(copies, blobs)) {
+    TRY(RecordFile(instance, copy, blob, stop));
     parts.push_back(blob.uuid);
   }
   const ArtifactId& artifact = copies.front().snapshot.artifact;
@@ -401,30 +314,25 @@ Result<void> SnapshotTaker::Keep(const Instance& instance, const Copy& copy, con
                                  const std::stop_token& stop) {
   const Snapshot& snapshot = copy.snapshot;
   const Blob blob = TRY(KeepFile(copy));
-  TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
+  TRY(RecordFile(instance, copy, blob, stop));
   std::vector<std::string> displaced;
-  TRY(Insist<Artifact>(stop, [&] {
-    return store_.artifacts.Publish({.name_space = instance.spec.name_space,
-                                     .type = "snapshot",
-                                     .source_url = SnapshotUrl(instance.uuid, snapshot.device),
-                                     .blob = blob.uuid,
-                                     .action = Action::kSnapshotStored,
-                                     .extra = {{"instance", instance.uuid.value}}},
-                                    &displaced);
+  const Artifact artifact = TRY(Insist<Artifact>(stop, [&] {
+    return store_.artifacts.Publish(PublicationOf(instance, snapshot),
+                                    snapshot.saves_image() ? nullptr : &displaced);
   }));
   for (const std::string& message : displaced) {
     // The artifact has the same event.
     (void)store_.events.Add({Action::kSnapshotDisplaced, instance.uuid, {{"reason", message}}});
   }
   return Insist<void>(stop, [&] {
-    return store_.snapshots.Done(blob.uuid, {Action::kSnapshotDiskTaken,
-                                             instance.uuid,
-                                             {{"device", snapshot.device},
-                                              {"blob_uuid", blob.uuid.value},
-                                              {"artifact_uuid", snapshot.artifact.value},
-                                              {"bytes", blob.size},
-                                              {"stages_ms", steps.milliseconds()}},
-                                             steps.seconds()});
+    return store_.snapshots.Done(snapshot, {Action::kSnapshotDiskTaken,
+                                            instance.uuid,
+                                            {{"device", snapshot.device},
+                                             {"blob_uuid", blob.uuid.value},
+                                             {"artifact_uuid", artifact.uuid.value},
+                                             {"bytes", blob.size},
+                                             {"stages_ms", steps.milliseconds()}},
+                                            steps.seconds()});
   });
 }
 

@@ -4,7 +4,10 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <optional>
 #include <stop_token>
+#include <string>
 #include <vector>
 
 #include "compute/domain_xml.h"
@@ -13,6 +16,7 @@
 #include "node/base/metrics.h"
 #include "node/model/snapshot.h"
 #include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/images/difference_plan.h"
 #include "node/reconcile/instances/checkpoint_record.h"
 #include "node/reconcile/instances/instance_builder.h"
 #include "node/reconcile/steps.h"
@@ -63,33 +67,52 @@ class SnapshotTaker {
   struct Copy {
     Snapshot snapshot;
     std::filesystem::path disk;
-    std::filesystem::path file;                       ///< of the copy
-    BlobId base = {};                                 ///< what a thin copy or a difference adds to
-    std::optional<std::uint64_t> changed_bytes = {};  ///< Only a difference has them.
+    std::filesystem::path file;  ///< of the copy
+    BlobId base = {};            ///< what a thin copy or a difference adds to
+    bool is_difference = false;
+
+    bool is_thin() const { return !base.empty() && !is_difference; }
+  };
+
+  /// How a named snapshot of a running guest is made. Other snapshots have neither member.
+  struct Method {
+    CheckpointRecord checkpoint = {};  ///< as it is after the snapshot
+    std::optional<DifferencePlan> difference = {};
   };
 
   Result<void> TakeAll(const Instance& instance, std::vector<Copy> copies, bool running,
                        Steps& steps, const std::stop_token& stop);
-  Result<void> FindBases(std::vector<Copy>& copies, bool running);
-  /// Makes the `copies` differences if that is safe. Returns the checkpoint as it is after them.
-  Result<CheckpointRecord> ChooseCheckpoint(const Instance& instance, std::vector<Copy>& copies);
-  Result<void> CheckQuota(const Instance& instance, const std::vector<Copy>& copies,
-                          std::uint64_t bytes) const;
+  Result<void> FindBases(const NamespaceId& owner, std::vector<Copy>& copies);
+  /// Makes the `copies` differences if that is safe.
+  Result<Method> ChooseMethod(const Instance& instance, std::vector<Copy>& copies);
+  static Method MakeFull(const InstanceId& id, std::vector<Copy>& copies,
+                         const std::string& reason);
+  /// Returns the bytes that the copies need at most, if the quota and the node have them.
+  Result<std::uint64_t> CheckSpace(const Instance& instance, const std::vector<Copy>& copies,
+                                   const Method& method, bool running) const;
   std::vector<Copy> CopiesOf(const Instance& instance,
                              const std::vector<Snapshot>& snapshots) const;
-  /// Returns the bytes that the copies need at most.
-  static Result<std::uint64_t> Measure(const std::vector<Copy>& copies);
-  Result<void> CheckRoom(std::uint64_t needed) const;
+  Result<void> CheckRoom(const NamespaceId& owner, std::uint64_t needed) const;
+  static void RemoveFiles(const std::vector<Copy>& copies);
   static Result<void> CopyStoppedDisk(const Copy& copy, const std::stop_token& stop);
   Result<void> CopyStopped(const InstanceId& id, const std::vector<Copy>& copies,
                            std::uint64_t total_bytes, const std::stop_token& stop);
+  /// kTooLarge if a difference has outgrown its plan. libvirt is then ready for another copy.
   Result<void> CopyRunning(const InstanceId& id, const std::vector<Copy>& copies,
-                           const CheckpointRecord& checkpoint, const std::stop_token& stop);
-  Result<void> Follow(const InstanceId& id, const std::stop_token& stop);
+                           const Method& method, const std::stop_token& stop);
+  Result<void> Begin(const InstanceId& id, const std::vector<compute::DiskCopy>& disks,
+                     const Method& method);
+  Result<void> FollowWithin(const InstanceId& id, const std::vector<compute::DiskCopy>& disks,
+                            std::uint64_t max_bytes, const std::stop_token& stop);
+  /// Waits for the end of libvirt's copy. Until then, calls `on_poll` after each of its responses.
+  Result<void> Follow(const InstanceId& id, const std::stop_token& stop,
+                      const std::function<void()>& on_poll = {});
   /// Examines the copy. The blob lacks what its file says.
   static Result<Blob> Describe(const Copy& copy);
   /// Moves the copy among the stored files, and returns its blob, which has no row yet.
   Result<Blob> KeepFile(const Copy& copy);
+  Result<void> RecordFile(const Instance& instance, const Copy& copy, const Blob& blob,
+                          const std::stop_token& stop);
   Result<void> KeepNamed(const Instance& instance, std::vector<Copy> copies, const Steps& steps,
                          const std::stop_token& stop);
   Result<void> Keep(const Instance& instance, const Copy& copy, const Steps& steps,

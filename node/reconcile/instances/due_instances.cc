@@ -9,13 +9,13 @@
 namespace sf::reconcile {
 
 std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::FreshRows& rows,
-                              const ClusterView& view, const NodeId& self) {
+                              TrustedTime now, const ClusterView& view, const NodeId& self) {
   const ActorScope acting({"timer"});
   const MemberView* const housekeeper = Housekeeper(view);
   const bool all = housekeeper != nullptr && housekeeper->self;
   std::vector<NodeId> nodes;
   for (const auto& [id, instance] : rows->instances) {
-    const bool due = instance->delete_at > 0 && instance->delete_at <= rows->as_of &&
+    const bool due = instance->delete_at > 0 && now.HasReached(instance->delete_at) &&
                      instance->state != InstanceState::kDeleteWait;
     if (!due || (instance->node != self && !all)) continue;
     // The row may have changed since it was read.

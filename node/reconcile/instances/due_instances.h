@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/cluster/cluster_view.h"
+#include "node/model/trusted_time.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/instances/instance_store.h"
 
@@ -17,7 +18,7 @@ namespace sf::reconcile {
 ///
 /// Thread: worker.
 std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::FreshRows& rows,
-                              const ClusterView& view, const NodeId& self);
+                              TrustedTime now, const ClusterView& view, const NodeId& self);
 
 /// Finds the leases that nobody has renewed for 90 s, during which the database was writable
 /// without a break. It needs no clock but the steady one of this host.

@@ -11,6 +11,7 @@
 #include "compute/domain_spec.h"
 #include "compute/hypervisor.h"
 #include "compute/instance_files.h"
+#include "images/boot_firmware.h"
 #include "images/image_cache.h"
 #include "node/base/metrics.h"
 #include "node/model/instance.h"
@@ -19,6 +20,7 @@
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/images/blob_shelf.h"
 #include "node/reconcile/images/image_access.h"
+#include "node/reconcile/instances/drive_keys.h"
 #include "node/reconcile/steps.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
@@ -37,6 +39,10 @@ struct Plugs {
   std::function<Result<void>(const InstanceId&)> leave;  ///< removes all interfaces of the instance
 };
 
+/// See control::GiveWay().
+using RevertRestart = std::function<Result<void>(const InstanceId&, const std::string& error,
+                                                 const std::vector<std::uint64_t>& disk_bytes)>;
+
 /// Settings for all instances of this host.
 struct HostSettings {
   NodeId self;
@@ -45,8 +51,8 @@ struct HostSettings {
   std::filesystem::path instances_folder;
   std::function<compute::VirtType()> virt_type;  ///< for a guest that starts now
   std::string console_address;                   ///< where serial consoles and screens listen
-  std::function<std::string()> dns_server;       ///< for networks with NAT; may be empty
-  int iops = 0;                                  ///< GUEST_IOPS
+  std::function<std::vector<IpAddress>()> dns_servers;  ///< for networks with NAT; may be empty
+  int iops = 0;                                         ///< GUEST_IOPS
   std::function<std::vector<PciDevice>()> pci_devices = {};  ///< as they are now
 };
 
@@ -68,6 +74,7 @@ class InstanceBuilder {
     compute::Hypervisor& hypervisor;
     Plugs plugs;
     FlushGuest flush;
+    RevertRestart give_way;
     const Templates& templates;
     Metrics& metrics;
   };
@@ -83,8 +90,10 @@ class InstanceBuilder {
         hypervisor_(options.hypervisor),
         plugs_(std::move(options.plugs)),
         flush_(std::move(options.flush)),
+        give_way_(std::move(options.give_way)),
         templates_(options.templates),
-        metrics_(options.metrics) {}
+        metrics_(options.metrics),
+        drive_keys_(settings_.instances_folder) {}
 
   /// In the end, the row is created, in error, or in a state that its owner has caused meanwhile.
   /// An Error means that the result could not be recorded, and the next pass tries again.
@@ -111,6 +120,8 @@ class InstanceBuilder {
   Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
   Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
 
+  DriveKeys& drive_keys() { return drive_keys_; }
+
  private:
   struct Images {
     std::vector<std::optional<images::CachedImage>> of_disk;  ///< unset for a blank disk
@@ -118,8 +129,15 @@ class InstanceBuilder {
 
   Result<void> MakeAndStart(Instance& instance, const Images& images, Steps& steps);
   Result<void> MakeFiles(Instance& instance, const Images& images, Steps& steps);
-  /// Gives it the files of the predecessor that an undo brings back.
+  /// Gives it the files of the predecessor that an undo brings back, or that a restart replaces.
   Result<void> TakeOverFiles(const Instance& instance);
+  Result<void> TakeIncomingFiles(const Instance& instance, const Restart& move) const;
+  Result<void> GrowDisks(const Instance& instance, const RestartWish& wish) const;
+  /// Reverts the restart that has failed with `error`. `had_files`: before this attempt.
+  Result<void> GiveWay(const Instance& instance, const Restart& restart, bool had_files,
+                       const Error& error);
+  static Result<void> FlushFiles(const InstanceId& id, const compute::InstanceFiles& files);
+  static Result<void> MakePrivate(const std::filesystem::path& file);
   Result<void> OnFailedBuild(const Instance& instance, bool was_used, const Error& error,
                              Steps& steps);
   Result<Network> FindNetwork(const NetworkId& id) const;
@@ -129,6 +147,8 @@ class InstanceBuilder {
                            const images::CachedImage& image) const;
   /// Records what only the images tell: the room that disks take, and which of them are CDs.
   Result<void> FitDisks(Instance& instance, const Images& images);
+  /// Gives it UEFI if its request has left the choice open, and its first disk needs that.
+  Result<void> FitFirmware(Instance& instance, const Images& images);
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
   Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
   Result<void> AvoidTakenPorts(Instance& instance);
@@ -136,6 +156,7 @@ class InstanceBuilder {
   static bool MaySkipDad(const Instance& instance, const std::vector<Nic>& nics);
   Result<compute::DomainSpec> ToDomainSpec(const Instance& instance,
                                            const std::vector<Nic>& nics) const;
+  Result<std::string> DomainXmlOf(const Instance& instance, const std::vector<Nic>& nics) const;
   /// kConflict if one of its devices is gone or in doubt.
   Result<std::vector<PciDevice>> DevicesOf(const Instance& instance) const;
   /// Like Disposal::Decide(), but silences the guest while a snapshot holds its ending back.
@@ -148,6 +169,9 @@ class InstanceBuilder {
   compute::InstanceFiles FilesOf(const InstanceId& id) const {
     return {settings_.instances_folder, id};
   }
+  compute::InstanceFiles IncomingFilesOf(const Restart& move) const {
+    return compute::InstanceFiles::Incoming(settings_.instances_folder, move.id);
+  }
 
   const HostSettings settings_;
   store::Store& store_;
@@ -159,8 +183,11 @@ class InstanceBuilder {
   compute::Hypervisor& hypervisor_;
   const Plugs plugs_;
   const FlushGuest flush_;
+  const RevertRestart give_way_;
   const Templates& templates_;
   Metrics& metrics_;
+  images::FirmwareProbe firmware_;
+  DriveKeys drive_keys_;
 };
 
 }  // namespace sf::reconcile

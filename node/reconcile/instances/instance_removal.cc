@@ -31,12 +31,12 @@ Result<DiskFate> InstanceBuilder::AwaitSnapshots(const InstanceId& id, Ending en
 
 Result<void> InstanceBuilder::RemoveDomain(const DiskFate& fate) {
   const InstanceId& id = fate.instance();
-  if (fate.is_set_aside() && compute::HasTpmState(id) && Exists(FilesOf(id).folder())) {
+  if (!fate.is_erased() && compute::HasTpmState(id) && Exists(FilesOf(id).folder())) {
     auto off = hypervisor_.PowerOff(id);
     if (!off && off.error().code != Code::kNotFound) return off;
     TRY(compute::KeepTpmState(id, FilesOf(id)));
   }
-  TRY(hypervisor_.Remove(id, /*keep_nvram=*/fate.is_set_aside()));
+  TRY(hypervisor_.Remove(id, /*keep_nvram=*/!fate.is_erased()));
   compute::RemoveAppArmorProfile(id.value);
   return {};
 }

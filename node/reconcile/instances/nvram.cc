@@ -7,15 +7,16 @@
 #include "compute/platform.h"
 #include "images/image_ref.h"
 #include "node/base/file.h"
+#include "node/types/image.h"
+#include "node/types/snapshot_files.h"
 
 namespace sf::reconcile {
 namespace {
 
-/// The flash memory of a firmware consists of whole blocks.
-constexpr std::size_t kBlockBytes = 4096;
-
-/// The owner's access to it was checked when the instance was requested.
+/// A label may have got a private version since the request, so only an instance that an older
+/// release has recorded looks it up again.
 Result<BlobId> FindTemplate(store::Store& store, const InstanceSpec& spec) {
+  if (!spec.nvram_blob.empty()) return spec.nvram_blob;
   const auto ref = TRY(images::ParseImageRef(*spec.nvram_template));
   const auto* const image = std::get_if<images::StoredImage>(&ref);
   if (image != nullptr && image->kind == images::StoredImage::Kind::kBlob) {
@@ -48,20 +49,24 @@ Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec
   }
   const std::size_t most = compute::PlatformOf(spec.architecture).most_nvram_bytes;
   std::string bytes = TRY(ReadWhole(TRY(shelf.BringForBuild(blob, what)), most));
-  bytes.resize(bytes.size() / kBlockBytes * kBlockBytes);
+  bytes.resize(bytes.size() / kNvramBlockBytes * kNvramBlockBytes);
   if (bytes.empty())
-    return Fail(Code::kInvalid, "{} is shorter than a block of {} bytes", what, kBlockBytes);
+    return Fail(Code::kInvalid, "{} is shorter than a block of {} bytes", what, kNvramBlockBytes);
   return WriteWhole(to, bytes, Readable::kByOwner, Durability::kOrdinary);
 }
 
 Result<void> MakeTpmState(BlobShelf& shelf, const InstanceSpec& spec,
                           const std::filesystem::path& to) {
-  if (!spec.restored || spec.restored->tpm.empty()) return {};
-  const BlobId& blob = spec.restored->tpm;
-  std::string bytes = TRY(ReadWhole(TRY(shelf.BringForBuild(blob, "the snapshot of the TPM"))));
-  // Each part of a snapshot ends with its UUID.
-  if (bytes.ends_with(blob.value)) bytes.resize(bytes.size() - blob.value.size());
-  return WriteWhole(to, bytes, Readable::kByOwner, Durability::kOrdinary);
+  const bool is_restored = spec.restored && !spec.restored->tpm.empty();
+  const BlobId& blob = is_restored ? spec.restored->tpm : spec.tpm_blob;
+  if (blob.empty()) return {};
+  const std::string what =
+      is_restored ? "the snapshot of the TPM" : "tpm_template " + spec.tpm_template.value_or("");
+  const std::string file = TRY(ReadWhole(TRY(shelf.BringForBuild(blob, what)), kMaxTpmStateBytes));
+  const std::string_view state = WithoutSnapshotMark(file);
+  if (!is_restored && !IsTpmState(state))
+    return Fail(Code::kInvalid, "{} is not a state file of swtpm", what);
+  return WriteWhole(to, state, Readable::kByOwner, Durability::kOrdinary);
 }
 
 }  // namespace sf::reconcile

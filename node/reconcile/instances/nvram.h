@@ -17,7 +17,8 @@ namespace sf::reconcile {
 Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
                        const std::filesystem::path& to);
 
-/// Creates `to` from the state of the TPM in its snapshot, if there is one.
+/// Creates `to`, the state of its TPM, from its snapshot or its tpm_template. Without these,
+/// libvirt creates a new TPM.
 Result<void> MakeTpmState(BlobShelf& shelf, const InstanceSpec& spec,
                           const std::filesystem::path& to);
 

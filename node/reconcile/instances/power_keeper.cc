@@ -46,17 +46,35 @@ Result<std::vector<std::string>> PowerKeeper::Request(const Instance& instance,
   const InstanceId& id = instance.uuid;
   store::InstanceStore& instances = options_.store.instances;
   std::vector<std::string> warnings;
+  if (request == kPowerOff || request == kShutDown) {
+    if (instance.restart) TRY(options_.store.restarts.StayOff(id));
+  } else if (instance.is_stopped_for_restart()) {
+    return Fail(Code::kNotReady, "instance {} is being resized or moved", instance.spec.name);
+  }
   if (request == kPowerOn) warnings = TRY(CheckStaysOn(instance));
   // The wish is stored first. Otherwise, the reconciler could undo the request.
   if (!instance.member.group.empty() && (request == kShutDown || request == kPowerOn))
     TRY(instances.RecordShutdownRequest(id, request == kShutDown));
   if (request == kPowerOff) TRY(instances.WantPowerOff(id));
   if (request == kPowerOn) TRY(PrepareStart(id));
-  TRY(Send(id, request));
-  UpdatePending(instance, request);
-  if (request == kReset) MarkConsoleStart(id);
-  TRY(RecordRequest(instance, request));
+  TRY(Deliver(instance, request));
   return warnings;
+}
+
+Result<void> PowerKeeper::Deliver(const Instance& instance, PowerRequest request) {
+  TRY(Send(instance.uuid, request));
+  UpdatePending(instance, request);
+  if (request == PowerRequest::kReset) MarkConsoleStart(instance.uuid);
+  return RecordRequest(instance, request);
+}
+
+Result<void> PowerKeeper::AskToShutDown(const Instance& instance) {
+  return Deliver(instance, PowerRequest::kShutDown);
+}
+
+bool PowerKeeper::IsShuttingDown(const InstanceId& id) const {
+  const auto pending = pending_.Find(id);
+  return pending && pending->request == PowerRequest::kShutDown;
 }
 
 // A start may find a guest running that is about to power off.
@@ -136,7 +154,8 @@ Result<void> PowerKeeper::RecordRequest(const Instance& instance, PowerRequest r
     const bool is_stopping = AsksGuest(request) && domain.running();
     TRY(EndBoot(id, is_stopping ? BootState::kStopping : BootState::kUnknown));
   }
-  TRY(instances.RecordPower(id, domain.power, /*switched_off=*/false));
+  // A quick guest is off by now, and a snapshot must not take it for one that will restart.
+  TRY(instances.RecordPower(id, domain.power, request == kShutDown && domain.off_on_purpose));
   TRY(AddEvent({ActionOf(request), id}));
   // The node no longer tries to start it, so the reason why it could not is out of date.
   if (request == kPowerOff && !instance.error_message.empty())
@@ -204,6 +223,8 @@ Result<void> PowerKeeper::Step(const InstanceId& id, PowerAction planned) {
 
   const auto cached = options_.rows.Last();
   facts.row_is_stale = options_.rows.away() && cached->instances.contains(id);
+  if (facts.row_is_stale && Exists(FilesOf(id).move_fence()))
+    return Fail(Code::kNotReady, "instance {} may have moved to another node", id);
   Result<Instance> row = facts.row_is_stale ? Result<Instance>(Instance(*cached->instances.at(id)))
                                             : options_.store.instances.Find(id);
   if (!row && row.error().code == Code::kNotFound) pending_.Forget(id);

@@ -48,6 +48,13 @@ class PowerKeeper {
   /// Hypervisor. A request that fails leaves a pending one as it is.
   Result<std::vector<std::string>> Request(const Instance& instance, PowerRequest request);
 
+  /// Asks the guest to shut down for its restart. Unlike its owner's request, this leaves the
+  /// decision whether it runs afterwards as it is.
+  Result<void> AskToShutDown(const Instance& instance);
+  bool IsShuttingDown(const InstanceId& id) const;
+  /// It is unset if libvirt has no such domain.
+  Result<std::optional<ActualDomain>> FindDomain(const InstanceId& id) const;
+
   /// Reads the row and the domain, and takes the next action: `planned` if that is still right, or
   /// a step of a pending request. Other actions wait for a plan, which orders and limits them.
   Result<void> Step(const InstanceId& id, PowerAction planned);
@@ -75,6 +82,8 @@ class PowerKeeper {
   };
 
   Result<std::vector<std::string>> CheckStaysOn(const Instance& instance);
+  /// Sends a request whose wish is stored, and records the result.
+  Result<void> Deliver(const Instance& instance, PowerRequest request);
   Result<void> PrepareStart(const InstanceId& id);
   Result<void> Send(const InstanceId& id, PowerRequest request);
   void UpdatePending(const Instance& instance, PowerRequest request);
@@ -93,8 +102,6 @@ class PowerKeeper {
   void BackOff(const InstanceId& id);
   bool IsBackingOff(const InstanceId& id);
 
-  /// It is unset if libvirt has no such domain.
-  Result<std::optional<ActualDomain>> FindDomain(const InstanceId& id) const;
   Result<void> RecordPower(const Instance& row);
   void NoteIfJustStopped(const Instance& row, const ActualDomain& domain) const;
   Result<void> EndBoot(const InstanceId& id, BootState next);

@@ -399,10 +399,8 @@ Result<void> NetworkServices::UpdateDescriptions(const store::Picture& rows,
     if (!changed || changed->contains(id)) networks.push_back(*network);
   }
   if (!changed) mtu_ = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.ReadLinks())));
-  std::vector<IpAddress> dns_servers;
-  if (const auto server = IpAddress::Parse(uplink.dns_server)) dns_servers = {*server};
-  WantedNetworks part =
-      Describe(networks, AvoidDeadNodes(rows.Guests(changed), *cluster_()), dns_servers, mtu_);
+  WantedNetworks part = Describe(networks, AvoidDeadNodes(rows.Guests(changed), *cluster_()),
+                                 uplink.dns_servers, mtu_);
   if (changed) {
     ReplaceNetworks(described_, *changed, std::move(part));
   } else {
@@ -416,32 +414,37 @@ Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows
   net::Netlink netlink = TRY(net::Netlink::Open());
   Wish wish;
   wish.egress = TRY(net::DescribeEgress(netlink, uplink.nic, FloatingNetblock(settings_, rows)));
-  wish.egress.dns_nic = net::FindDnsNic(netlink, uplink);
+  wish.egress.dns_nics = net::FindDnsNics(netlink, uplink);
   wish.shield = ShieldOf(rows.nodes);
-  if (const auto server = IpAddress::Parse(uplink.dns_server)) wish.shield.dns_servers = {*server};
+  wish.shield.dns_servers = {uplink.dns_servers.begin(), uplink.dns_servers.end()};
   WantedNetworks wanted = described_;
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
   // Only now, because the reports include PUBLISH_ADDRESS, and must not disable it.
   wish.shield.nodes.merge(ReportedIpv4Addresses(rows.nodes));
   const std::set<IpAddress> public_addresses = PublicAddressesOf(rows.nodes);
+  const std::set<std::string> node_subnets = PublicSubnetsOf(rows.nodes);
   std::size_t published = 0;
-  std::set<std::uint16_t> taken;
+  net::PortMap<NetworkId> taken;
   const bool encrypted = net::WireGuard(settings_.mesh).Remembered() >= net::Encryption::kSending;
   for (net::WantedNetwork& network : wanted.networks) {
     network.flows = settings_.guest_flows;
+    if (network.restricted) network.node_subnets.assign_range(node_subnets);
     if (encrypted) network.tunnel_overhead = net::kWireGuardOverhead;
     published += network.published.size();
     if (std::ranges::any_of(network.published, &net::PublishedPort::is_public))
       network.public_addresses.assign(public_addresses.begin(), public_addresses.end());
     if (network.published.empty() || !wish.egress.publish_address) continue;
     network.publish_address = wish.egress.publish_address;
-    std::set<std::uint16_t> ports;  // A port of a group is there for each member.
+    std::set<PortRange> ports;  // A port of a group is there for each member.
     for (const net::PublishedPort& port : network.published) {
-      if (!ports.insert(port.port).second || taken.insert(port.port).second) continue;
+      if (!ports.insert(port.port).second) continue;
+      const bool is_taken = taken.Overlaps(port.port);
+      taken.Add(port.port, network.uuid);
+      if (!is_taken) continue;
       wanted.faults.insert(
           fmt::format("port {} of network {} is not at PUBLISH_ADDRESS, because"
                       " another network has published it there",
-                      port.port, network.uuid));
+                      ToString(port.port), network.uuid));
     }
   }
   addresses_.Filter(duty_.Read()->term, rows.cluster.held_addresses, wish.egress, wanted.networks);
@@ -474,7 +477,7 @@ Result<void> ClearEgress(const ServicesSettings& settings, const net::Uplink& up
                                      .floating = FloatingNetblock(settings, rows),
                                      .router = net::IsRouter(),
                                      .publish_address = settings.publish_address,
-                                     .dns_nic = net::FindDnsNic(netlink, uplink)});
+                                     .dns_nics = net::FindDnsNics(netlink, uplink)});
 }
 
 Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,

@@ -21,11 +21,12 @@ net::WantedPublicPorts DescribePublicPorts(const store::Picture& rows, const Clu
     const auto gateway = IpAddress::Parse(network->second->floating_gateway);
     for (const auto* const ports : {&guest.published, &guest.shared}) {
       for (const PublishedPort& port : *ports) {
-        if (!gateway || !port.is_public || !offered.Contains(port.port)) continue;
-        const auto number = static_cast<std::uint16_t>(port.port);
+        if (!gateway || !port.is_public || !offered.Contains(port.range())) continue;
+        if (wanted.gateways.Overlaps(port.range())) continue;
         const Network& row = *network->second;
-        if (wanted.gateways.emplace(number, *gateway).second && row.netblock6)
-          wanted.gateways6.emplace(number, row.netblock6->AddressOf(row.netblock.gateway()));
+        wanted.gateways.Add(port.range(), *gateway);
+        if (row.netblock6)
+          wanted.gateways6.Add(port.range(), row.netblock6->AddressOf(row.netblock.gateway()));
       }
     }
   }

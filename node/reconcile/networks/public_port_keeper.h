@@ -57,8 +57,8 @@ class PublicPortKeeper {
   const ReadCluster cluster_;
   const Published<net::Uplink>& uplink_;
   const std::function<void(const NodeId&)> wake_;
-  net::PublicPorts ports_;                       // Only the worker uses it.
-  std::map<std::uint16_t, IpAddress> gateways_;  // Only the worker uses it.
+  net::PublicPorts ports_;            // Only the worker uses it.
+  net::PortMap<IpAddress> gateways_;  // Only the worker uses it.
   NodeId holder_;
   Published<std::string> problem_;
   PeriodicJob job_;

@@ -80,15 +80,12 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   const IpAddress address = TRY(IpAddress::Parse(guest.ipv4));
   network.hosts.push_back({guest.mac, address, guest.name});
   if (network.netblock6) network.hosts.back().instance = guest.instance;
-  const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
-  for (const auto& [port, to, is_public, from, protocol] : guest.published) {
-    network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/false, is_public,
-                                 DescribeSources(from), protocol});
-  }
-  for (const auto& [port, to, is_public, from, protocol] : guest.shared) {
-    network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/!guest.ready,
-                                 is_public, DescribeSources(from), protocol});
-  }
+  const auto add = [&](const PublishedPort& port, bool leaving) {
+    network.published.push_back({port.range(), address, port.target(), leaving, port.is_public,
+                                 DescribeSources(port.from), port.protocol});
+  };
+  for (const PublishedPort& port : guest.published) add(port, /*leaving=*/false);
+  for (const PublishedPort& port : guest.shared) add(port, /*leaving=*/!guest.ready);
   // Several members have the name of their group. A record of the network's owner replaces it.
   const std::string name = Lowered(guest.group);
   if (network.dns && guest.ready && !name.empty() && !own_names.contains(name)) {

@@ -2,7 +2,6 @@
 #include "node/store/access/lab_deadline_store.h"
 
 #include "node/store/access/namespace_limits.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/types/action.h"
 
 namespace sf::store {
@@ -27,7 +26,6 @@ Result<void> LabDeadlineStore::Set(const LabFile& file, std::int64_t seconds) {
       if (!had_deadline) return {};
       return events_.Add(session, {Action::kLabDeadlineRemoved, file.owner, {{"name", file.name}}});
     }
-    TRY(CheckAllUpgraded(session));
     const auto others =
         TRY(session.Query("SELECT COUNT(*) FROM lab_deadlines WHERE namespace = ?", file.owner));
     if (others.at(0).Integer(0) >= kMaxDeadlines) {

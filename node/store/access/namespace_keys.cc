@@ -5,6 +5,7 @@
 #include "node/base/uuid.h"
 #include "node/model/person.h"
 #include "node/store/access/grant_store.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/access/namespace_rows.h"
 #include "node/store/access/namespace_store.h"
 #include "node/types/action.h"
@@ -59,7 +60,7 @@ Result<void> InsertKey(Session& session, const NamespaceId& name, const Namespac
 Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key,
                                     const Grantor& by) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLiveNamespace(session, name));
+    TRY(LockNamespace(session, name));
     const auto same_name = TRY(session.Query(
         "SELECT nonce, 0, 0 FROM namespace_keys WHERE namespace = ? AND name = ? UNION ALL"
         " SELECT nonce, read_only, expires_at FROM lesser_keys WHERE namespace = ? AND name = ?",
@@ -112,8 +113,8 @@ Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& o
                                    const Grantor& by) {
   constexpr std::size_t kIdBytes = 16;
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLiveNamespace(session, std::min(name, other)));
-    TRY(LockLiveNamespace(session, std::max(name, other)));
+    TRY(LockNamespace(session, std::min(name, other)));
+    TRY(LockNamespace(session, std::max(name, other)));
     const auto known = TRY(session.Query(
         "SELECT 1 FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
     if (!known.empty()) return {};
@@ -129,7 +130,7 @@ Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& o
 
 Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId& other) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLiveNamespace(session, name));
+    TRY(LockNamespace(session, name));
     for (const Row& row : TRY(session.Query(
              "SELECT grant_id FROM namespace_trust WHERE namespace = ? AND trusted = ?", name,
              other)))

@@ -4,10 +4,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <functional>
 #include <utility>
 
 #include "node/base/number.h"
+#include "node/store/access/budgets.h"
+#include "node/store/access/disk_quota.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/row_lock.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -55,50 +60,130 @@ Result<std::string> ListUsers(Session& session, const NamespaceId& name,
   return all + (rows.size() > kShown ? ", ..." : "");
 }
 
-// A file counts once, however many nodes have a copy, and however many differences add to it. A
-// cached image counts only if it has a name, because then no node may evict it.
+/// A cached image counts only if it has a name, because then no node may evict it.
+constexpr std::string_view kVersionCounts =
+    "(a.source_url LIKE 'sf://%' OR (b.stored AND (v.is_given OR a.fetched_bytes = 0)))";
+
+// A file counts once, however many nodes have a copy, and however many differences add to it.
+// `{0}` is the condition on a.namespace, and `{1}` is kVersionCounts.
 constexpr std::string_view kSelectCountedFiles =
     "SELECT DISTINCT b.uuid, b.size FROM artifacts a"
     " JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN blobs b ON b.uuid = v.blob_uuid"
-    " WHERE a.namespace = ? AND a.live = 1"
-    " AND (a.source_url LIKE 'sf://%' OR (b.stored AND a.fetched_bytes = 0))"
+    " WHERE {0} AND a.live = 1 AND {1}"
     " UNION SELECT b.uuid, b.size FROM artifacts a"
     " STRAIGHT_JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
     " STRAIGHT_JOIN blobs d ON d.uuid = v.blob_uuid AND d.is_difference"
     " STRAIGHT_JOIN blob_bases t ON t.blob_uuid = d.uuid"
-    " STRAIGHT_JOIN blobs b ON b.uuid = t.base_uuid WHERE a.namespace = ? AND a.live = 1";
+    " STRAIGHT_JOIN blobs b ON b.uuid = t.base_uuid WHERE {0} AND a.live = 1";
 
-Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name,
-                                std::int64_t file_bytes = 0) {
-  static const std::string sql = fmt::format(
-      "SELECT{0}, COUNT(*), (SELECT COALESCE(SUM(size), 0) FROM ({3}) files)"
-      " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for = ?),"
-      // A deleted member of a group keeps its interfaces for its successor.
-      " (SELECT COUNT(*) FROM instances o FORCE INDEX (by_owner)"
+/// Returns SQL for the bytes of the files and uploads of some namespaces. `owners` is a comparison
+/// such as "= ?", which occurs three times.
+std::string SumOfFileBytes(std::string_view owners) {
+  return fmt::format(
+      "(SELECT COALESCE(SUM(size), 0) FROM ({}) files)"
+      " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for {})",
+      fmt::format(kSelectCountedFiles, fmt::format("a.namespace {}", owners), kVersionCounts),
+      owners);
+}
+
+std::int64_t RoundedUpToGb(std::int64_t bytes) {
+  const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
+  return (bytes + gigabyte - 1) / gigabyte;
+}
+
+/// Returns how much the namespace uses of each resource for which `is_wanted`. Others may be 0,
+/// because each sum reads all its objects of a kind.
+Result<Limits> SumUp(Session& session, const NamespaceId& name,
+                     const std::function<bool(const char*)>& is_wanted,
+                     std::int64_t file_bytes = 0) {
+  // A deleted member of a group keeps its interfaces for its successor.
+  constexpr std::string_view kAddresses =
+      "(SELECT COUNT(*) FROM instances o FORCE INDEX (by_owner)"
       " STRAIGHT_JOIN interfaces f ON f.instance_uuid = o.uuid WHERE o.namespace = ?"
       " AND (o.state <> 'deleted' OR (o.state = 'deleted' AND o.group_uuid > ''))"
-      " AND f.live = 1 AND f.floating <> ''),"
-      " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
-      " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
-      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted' AND NOT "
-      "for_jobs),"
-      " COALESCE(SUM(JSON_LENGTH(i.devices)), 0),"
-      " (SELECT COUNT(*) FROM {1}i.state = 'error' AND NOT {2}) FROM {1}{2}",
-      RoomTaken("0"), kInstances, kTakesRoom, kSelectCountedFiles);
-  const Row row = TRY(session.Query(sql, name, name, name, name, name, name, name, name)).at(0);
-  const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
-  return Limits{{"cpus", row.Integer(0)},
-                {"memory", row.Integer(1)},
-                {"disk", row.Integer(2) + (row.Integer(4) + file_bytes + gigabyte - 1) / gigabyte},
-                {"instances", row.Integer(3)},
-                {"addresses", row.Integer(5) + row.Integer(6)},
-                {"networks", row.Integer(7)},
-                {"devices", row.Integer(8)},
-                {kFailedInstances, row.Integer(9)}};
+      " AND f.live = 1 AND f.floating <> '')"
+      " + (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
+      " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> '')";
+  constexpr std::string_view kNetworks =
+      "(SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted' AND NOT for_jobs)";
+  static const std::string kFiles = SumOfFileBytes("= ?");
+  static const std::string kFailed =
+      fmt::format("(SELECT COUNT(*) FROM {}i.state = 'error' AND NOT {})", kInstances, kTakesRoom);
+  static const std::string kOfInstances = fmt::format(
+      "{}, COUNT(*), COALESCE(SUM(JSON_LENGTH(i.devices)), 0){} FROM {}{}", RoomTaken("0"),
+      SumsOfReservations({"quota_cpus", "quota_memory_mb", "quota_disk_gb", "quota_devices"},
+                         "r.namespace = ?"),
+      kInstances, kTakesRoom);
+  const auto sum = [&is_wanted](const char* resource, std::string_view sql) -> std::string_view {
+    return is_wanted(resource) ? sql : "0";
+  };
+  const bool reads_instances =
+      std::ranges::any_of(std::array{"cpus", "memory", "disk", "instances", "devices"}, is_wanted);
+  const std::string sql =
+      fmt::format("SELECT {}, {}, {}, {},{}", sum("addresses", kAddresses),
+                  sum("networks", kNetworks), sum(kFailedInstances, kFailed), sum("disk", kFiles),
+                  reads_instances ? kOfInstances : " 0, 0, 0, 0, 0, 0, 0, 0, 0");
+  const std::vector<Parameter> names(static_cast<std::size_t>(std::ranges::count(sql, '?')),
+                                     Parameter(name.value));
+  const Row row = TRY(session.QueryBound(sql, names)).at(0);
+  return Limits{
+      {"addresses", row.Integer(0)},
+      {"networks", row.Integer(1)},
+      {kFailedInstances, row.Integer(2)},
+      {"cpus", row.Integer(4) + row.Integer(9)},
+      {"memory", row.Integer(5) + row.Integer(10)},
+      {"disk", row.Integer(6) + row.Integer(11) + RoundedUpToGb(row.Integer(3) + file_bytes)},
+      {"instances", row.Integer(7)},
+      {"devices", row.Integer(8) + row.Integer(12)}};
 }
 
 std::unexpected<Error> OverQuota(Shortage shortage, std::unexpected<Error> failure) {
   return WithShortage(shortage, Because(Reason::kQuotaExceeded, std::move(failure)));
+}
+
+/// Without an `amount`, the transaction has already added what was requested.
+std::unexpected<Error> Exceeded(const NamespaceId& name, std::string_view resource,
+                                std::int64_t used, std::int64_t limit, std::int64_t amount,
+                                std::string_view remark) {
+  const std::string_view unit = UnitOf(resource);
+  const Shortage shortage = amount > limit ? Shortage::kPermanent : Shortage::kQuota;
+  return OverQuota(
+      amount == 0 ? Shortage::kUnset : shortage,
+      Fail(Code::kNoCapacity, "{} quota exceeded in namespace {}: {}{}", NounOf(resource), name,
+           amount == 0 ? fmt::format("{0}{2} needed, {1}{2} allowed", used, limit, unit)
+                       : fmt::format("{0} of {1}{3} used, {2}{3} more requested", used, limit,
+                                     amount, unit),
+           remark));
+}
+
+/// Returns the GB that these namespaces use together. One statement serves a class of any size.
+Result<std::int64_t> DiskUseOf(Session& session, const std::vector<NamespaceId>& owners,
+                               std::int64_t file_bytes) {
+  std::vector<Parameter> values;
+  const std::string among = AnyOf("", owners, values);
+  for (int use = 0; use < 4; ++use) AnyOf("", owners, values);
+  const auto rows = TRY(session.QueryBound(
+      fmt::format("SELECT COALESCE(SUM(i.disk_gb), 0), {}{} FROM instances i FORCE INDEX (by_owner)"
+                  " WHERE i.namespace {} AND {}",
+                  SumOfFileBytes(among),
+                  SumsOfReservations({"quota_disk_gb"}, "r.namespace " + among), among, kTakesRoom),
+      values));
+  return rows.at(0).Integer(0) + rows[0].Integer(2) +
+         RoundedUpToGb(rows[0].Integer(1) + file_bytes);
+}
+
+Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, std::int64_t more_gb,
+                               std::int64_t file_bytes) {
+  const DiskQuota quota = TRY(DiskQuotaOf(session, name));
+  if (!quota.by_default) return {};
+  if (quota.top != name) TRY(LockRow(session, kNamespaceRows, quota.top));
+  const std::int64_t used = TRY(DiskUseOf(session, TRY(SharersOf(session, quota)), file_bytes));
+  if (used + more_gb <= *quota.by_default) return {};
+  return Exceeded(
+      name, "disk", used, *quota.by_default, more_gb,
+      fmt::format("; by default, {0}{1} may use half of the cluster's disk space; an "
+                  "administrator can change that with: sf namespace limit {0} --disk SIZE",
+                  quota.top, quota.includes_children ? " and its children" : ""));
 }
 
 }  // namespace
@@ -119,31 +204,42 @@ Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
 }
 
 Result<NamespaceRules> LockNamespaceRules(Session& session, const NamespaceId& name) {
+  TRY(LockRow(session, kNamespaceRows, name));
   const auto rows =
-      TRY(session.Query("SELECT limited, stop_after, UNIX_TIMESTAMP(NOW(6)) FROM namespaces"
-                        " WHERE name = ? AND state = 'created' LOCK IN SHARE MODE",
+      TRY(session.Query("SELECT n.stop_after, UNIX_TIMESTAMP(NOW(6)), l.resource, l.most,"
+                        " n.nested_virtualization FROM namespaces n"
+                        " LEFT JOIN namespace_limits l ON l.namespace = n.name"
+                        " WHERE n.name = ? AND n.state = 'created'",
                         name));
   if (rows.empty()) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
-  NamespaceRules rules{.limits = {}, .stop_after_s = rows[0].Integer(1), .now = rows[0].Real(2)};
-  if (rows[0].Integer(0) == 0) return rules;
-  for (const Row& row : TRY(session.Query(
-           "SELECT resource, most FROM namespace_limits WHERE namespace = ? FOR UPDATE", name))) {
-    rules.limits[row.Text(0)] = row.Integer(1);
+  NamespaceRules rules{.limits = {},
+                       .stop_after_s = rows[0].Integer(0),
+                       .nested_virtualization = rows[0].Integer(4) != 0,
+                       .now = rows[0].Real(1)};
+  for (const Row& row : rows) {
+    if (!row.IsNull(2)) rules.limits[row.Text(2)] = row.Integer(3);
   }
   return rules;
 }
 
 Result<Limits> UseOf(Session& session, const NamespaceId& name) {
-  Limits use = TRY(UseAndFailuresOf(session, name));
+  Limits use = TRY(SumUp(session, name, [](const char*) { return true; }));
   use.erase(kFailedInstances);
   return use;
 }
 
-Result<std::map<BlobId, std::int64_t>> CountedFiles(Session& session, const NamespaceId& name) {
-  std::map<BlobId, std::int64_t> sizes;
-  for (const Row& row : TRY(session.Query(kSelectCountedFiles, name, name)))
-    sizes.emplace(BlobId(row.Text(0)), row.Integer(1));
-  return sizes;
+Result<bool> CountsForQuota(Session& session, const NamespaceId& name, const BlobId& blob) {
+  static const std::string sql = fmt::format(
+      "SELECT 1 FROM blobs b STRAIGHT_JOIN artifact_versions v ON v.blob_uuid = b.uuid"
+      " STRAIGHT_JOIN artifacts a ON a.uuid = v.artifact_uuid"
+      " WHERE b.uuid = ? AND a.namespace = ? AND a.live = 1 AND {}"
+      " UNION SELECT 1 FROM blob_bases t"
+      " STRAIGHT_JOIN blobs d ON d.uuid = t.blob_uuid AND d.is_difference"
+      " STRAIGHT_JOIN artifact_versions v ON v.blob_uuid = d.uuid"
+      " STRAIGHT_JOIN artifacts a ON a.uuid = v.artifact_uuid"
+      " WHERE t.base_uuid = ? AND a.namespace = ? AND a.live = 1",
+      kVersionCounts);
+  return !TRY(session.Query(sql, blob, name, blob, name)).empty();
 }
 
 Limits NeedsOf(const Instance& instance) {
@@ -170,31 +266,28 @@ std::string FindExcess(const Limits& limits, const Limits& needs) {
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more, std::int64_t file_bytes) {
+  // A request that can never fit must name that limit, or its client would wait.
+  const std::string excess = FindExcess(limits, more);
+  if (more.contains("disk") && excess.empty())
+    TRY(CheckDefaultQuota(session, name, more.at("disk"), file_bytes));
   if (limits.empty()) return {};
-  const Limits used = TRY(UseAndFailuresOf(session, name, file_bytes));
+  const auto is_checked = [&](const std::string& resource) {
+    return more.contains(resource) && (limits.contains(resource) || resource == kFailedInstances);
+  };
+  const Limits used = TRY(SumUp(session, name, is_checked, file_bytes));
   if (more.contains(kFailedInstances) && used.at(kFailedInstances) >= kMostFailed) {
     return OverQuota(Shortage::kPermanent, Fail(Code::kNoCapacity,
                                                 "namespace {} has {} failed instances, and its "
                                                 "limit is {}; delete or rebuild them first",
                                                 name, used.at(kFailedInstances), kMostFailed));
   }
-  const std::string excess = FindExcess(limits, more);
   for (const auto& [resource, amount] : more) {
     if (!excess.empty() && resource != excess) continue;
     const auto limit = limits.find(resource);
-    const std::int64_t then = used.at(resource) + amount;
-    if (limit == limits.end() || then <= limit->second) continue;
+    if (limit == limits.end() || used.at(resource) + amount <= limit->second) continue;
     const std::string users = TRY(ListUsers(session, name, resource));
-    const std::string_view unit = UnitOf(resource);
-    // Without an amount, the transaction has already added what was requested.
-    const Shortage shortage = excess.empty() ? Shortage::kQuota : Shortage::kPermanent;
-    return OverQuota(
-        amount == 0 ? Shortage::kUnset : shortage,
-        Fail(Code::kNoCapacity, "{} quota exceeded in namespace {}: {}{}", NounOf(resource), name,
-             amount == 0 ? fmt::format("{0}{2} needed, {1}{2} allowed", then, limit->second, unit)
-                         : fmt::format("{0} of {1}{3} used, {2}{3} more requested",
-                                       used.at(resource), limit->second, amount, unit),
-             users.empty() ? "" : fmt::format("; used by {}", users)));
+    return Exceeded(name, resource, used.at(resource), limit->second, amount,
+                    users.empty() ? "" : "; used by " + users);
   }
   return {};
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <map>
-
 #include "node/base/id.h"
 #include "node/model/instance.h"
 #include "node/model/namespace.h"
@@ -21,14 +19,15 @@ std::string_view NounOf(std::string_view resource);
 /// Returns the unit of a resource with a leading space, or an empty text if it is a count.
 std::string_view UnitOf(std::string_view resource);
 
-/// Locks the namespace against its deletion, and returns its limits. If it has any, no other
-/// transaction can take room in it until this one ends. kNotFound.
+/// Locks the namespace, and returns its limits. No other transaction can change it, delete it or
+/// use its quota until this one ends. kNotFound.
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name);
 
 /// Holds what decides about the creation or the start of an instance.
 struct NamespaceRules {
   Limits limits;
   std::int64_t stop_after_s = 0;
+  bool nested_virtualization = false;
   double now = 0;  ///< seconds since the epoch, by the database's clock
 };
 /// Does the same as LockNamespace(), with the same statements.
@@ -45,11 +44,12 @@ std::string FindExcess(const Limits& limits, const Limits& needs);
 
 /// kNoCapacity if the namespace would exceed a limit with `more`. Checks only the resources in
 /// `more`, because others may exceed a limit that is newer than they are. Names the limit, and what
-/// uses it. `file_bytes` are added to those of its files, before these are rounded to GB.
+/// uses it. `file_bytes` are added to those of its files, before these are rounded to GB. The
+/// default disk quota counts, too: see DiskQuota.
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more, std::int64_t file_bytes = 0);
 
-/// Returns those of the namespace's files that count against its quota, with their sizes.
-Result<std::map<BlobId, std::int64_t>> CountedFiles(Session& session, const NamespaceId& name);
+/// Whether the file counts against the namespace's quota. This reads only the uses of that file.
+Result<bool> CountsForQuota(Session& session, const NamespaceId& name, const BlobId& blob);
 
 }  // namespace sf::store

@@ -7,9 +7,6 @@
 // The files of NamespaceStore share these steps.
 namespace sf::store {
 
-/// Locks the row, so that no key is added to a namespace while it is deleted. kNotFound.
-Result<void> LockLiveNamespace(Session& session, const NamespaceId& name);
-
 /// Marks the row as changed when its keys or its trust change, because other nodes look only at the
 /// row.
 Result<void> NoteNamespaceChange(Session& session, const NamespaceId& name);

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include <set>
 #include "node/store/access/budgets.h"
+#include "node/store/access/disk_quota.h"
 #include "node/store/access/grant_store.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
@@ -14,9 +15,11 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/kept_disks_store.h"
 #include "node/store/instances/stop_times.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/nodes/cluster_store.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 
@@ -38,6 +41,7 @@ void ListFields(NamespaceRow& row, auto field) {
   field("reach", row.space.reach);
   field("public_ports", row.space.public_ports);
   field("stop_after", row.space.stop_after_s);
+  field("nested_virtualization", row.space.nested_virtualization);
   field("", row.keys,
         "(SELECT GROUP_CONCAT(CONCAT_WS(' ', k.name, k.created_at) SEPARATOR ' ')"
         " FROM namespace_keys k WHERE k.namespace = n.name)");
@@ -96,9 +100,8 @@ Namespace ToNamespace(const NamespaceRow& row) {
 /// Locks the parent first, as all changes of a budget do. Returns it, or an empty name.
 Result<NamespaceId> LockWithParent(Session& session, const NamespaceId& name) {
   NamespaceId parent = TRY(ParentOf(session, name));
-  if (!parent.empty())
-    TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", parent));
-  TRY(LockLiveNamespace(session, name));
+  if (!parent.empty()) TRY(LockRow(session, kNamespaceRows, parent));
+  TRY(LockNamespace(session, name));
   // It may have been replaced by a namesake meanwhile.
   if (TRY(ParentOf(session, name)) != parent)
     return Fail(Code::kNotFound, "namespace {} not found", name);
@@ -143,8 +146,8 @@ Result<void> InsertNamespace(Session& session, const NamespaceId& name) {
   const auto setting =
       TRY(session.Query("SELECT value FROM cluster WHERE name = ?", kDefaultReach));
   const auto inserted = session.Execute(
-      "INSERT INTO namespaces (name, state, metadata, reach, updated_at)"
-      " VALUES (?, 'created', '{}', ?, UNIX_TIMESTAMP(NOW(6)))",
+      "INSERT INTO namespaces (name, state, metadata, reach, nested_virtualization, updated_at)"
+      " VALUES (?, 'created', '{}', ?, FALSE, UNIX_TIMESTAMP(NOW(6)))",
       name, ToColumn(DefaultReach(setting.empty() ? "" : setting[0].Text(0))));
   if (!inserted && inserted.error().code == Code::kConflict)
     return Fail(Code::kConflict, "namespace {} already exists", name);
@@ -165,6 +168,7 @@ Result<void> WriteAmounts(Session& session, std::string_view table, const Namesp
 
 Result<void> WriteLimits(Session& session, const NamespaceId& name, const Limits& limits) {
   TRY(WriteAmounts(session, "namespace_limits", name, limits));
+  // Only release 0.7.0 reads `limited`.
   TRY(session.Execute("UPDATE namespaces SET limited = ?, version = version + 1 WHERE name = ?",
                       limits.empty() ? 0 : 1, name));
   return {};
@@ -220,13 +224,6 @@ Result<void> NoteNamespaceChange(Session& session, const NamespaceId& name) {
   return {};
 }
 
-Result<void> LockLiveNamespace(Session& session, const NamespaceId& name) {
-  const auto rows = TRY(session.Query(
-      "SELECT 1 FROM namespaces WHERE name = ? AND state = 'created' FOR UPDATE", name));
-  if (rows.empty()) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
-  return {};
-}
-
 Result<void> NamespaceStore::Record(Session& session, const NamespaceId& name, Action action,
                                     nlohmann::json extra) {
   return events_.Add(session, {action, name, std::move(extra)});
@@ -244,7 +241,7 @@ Result<void> NamespaceStore::Create(const NamespaceId& name, const std::optional
 
 Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const NamespaceId& parent) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLiveNamespace(session, parent));
+    TRY(LockNamespace(session, parent));
     Limits limits = TRY(store::EffectiveBudget(session, parent));
     if (limits.empty()) {
       return Fail(Code::kInvalid,
@@ -310,6 +307,7 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
       TRY(Record(session, parent, Action::kChildDeleted, {{"child", name.value}}));
     TRY(EndGrantsOf(session, name));
     TRY(EndAllTrust(session, name));
+    TRY(WithdrawKeptDisks(session, events_, {.name_space = name}, "their namespace was deleted"));
     // The remaining instances have failed, and nobody could delete them later.
     for (const Row& row : TRY(session.Query(
              "SELECT uuid FROM instances WHERE namespace = ? AND state = 'error' ORDER BY uuid",
@@ -353,10 +351,38 @@ Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& li
     // The limits of a parent may be part of its budget.
     TRY(WithinBudget(session, parent.empty() ? name : parent,
                      [&] { return WriteLimits(session, name, limits); }));
-    // Galera sees a conflict between two hosts only in rows that both change.
     if (!parent.empty()) TRY(NoteNamespaceChange(session, parent));
     if (limits.empty()) return Record(session, name, Action::kLimitsRemoved);
     return Record(session, name, Action::kLimitsSet, {{"limits", InWords(limits)}});
+  });
+}
+
+Result<std::optional<std::int64_t>> NamespaceStore::DefaultDiskQuota(
+    const NamespaceId& name) const {
+  return TRY(database_.OnOneConnection<DiskQuota>(
+                 [&](Session& session) { return DiskQuotaOf(session, name); }))
+      .by_default;
+}
+
+Result<void> NamespaceStore::SetHasDefaultQuota(const NamespaceId& name, bool has_default) {
+  TRY(database_.Execute("UPDATE namespaces SET has_default_quota = ? WHERE name = ?", has_default,
+                        name));
+  return {};
+}
+
+// The rows of the instances change as well, so that all nodes read them again.
+Result<void> NamespaceStore::SetNestedVirtualization(const NamespaceId& name, bool allowed) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto changed =
+        TRY(session.Execute("UPDATE namespaces SET nested_virtualization = ?, version = version + 1"
+                            " WHERE name = ? AND nested_virtualization <> ?",
+                            allowed, name, allowed));
+    if (changed == 0) return {};
+    TRY(session.Execute(
+        "UPDATE instances SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
+        name));
+    return Record(session, name, Action::kLimitsSet,
+                  {{"limits", fmt::format("nested_virtualization={}", allowed)}});
   });
 }
 
@@ -467,7 +493,7 @@ Result<void> NamespaceStore::SetStopAfter(const NamespaceId& name, std::int64_t 
 
 Result<void> NamespaceStore::SetPublicPorts(const NamespaceId& name, const std::string& ports) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLiveNamespace(session, name));
+    TRY(LockNamespace(session, name));
     TRY(session.Execute(
         "UPDATE namespaces SET public_ports = ?, version = version + 1 WHERE name = ?", ports,
         name));

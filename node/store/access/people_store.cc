@@ -3,7 +3,7 @@
 
 #include "node/store/access/namespace_rows.h"
 #include "node/store/nodes/cluster_store.h"
-#include "node/store/nodes/upgrade.h"
+#include "node/store/row_lock.h"
 #include "node/types/action.h"
 
 namespace sf::store {
@@ -20,7 +20,6 @@ Result<void> PeopleStore::SetProvider(const SsoProvider& provider) {
                 kMaxSettingBytes);
   }
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(CheckAllUpgraded(session));
     TRY(
         session.Execute("INSERT INTO cluster (name, value) VALUES ('sso', ?)"
                         " ON DUPLICATE KEY UPDATE value = VALUES(value)",
@@ -41,7 +40,7 @@ Result<std::vector<Membership>> PeopleStore::LockMemberships(const std::string& 
              TRY(session.Query("SELECT namespace FROM namespace_keys WHERE name = ?"
                                " UNION SELECT namespace FROM lesser_keys WHERE name = ? ORDER BY 1",
                                email, email)))
-          TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", row.Text(0)));
+          TRY(LockRow(session, kNamespaceRows, row.Text(0)));
         std::vector<Membership> memberships;
         for (const Row& row : TRY(session.Query(
                  "SELECT namespace, hash, nonce, 0, 0 FROM namespace_keys WHERE name = ?"

@@ -42,7 +42,9 @@ std::vector<const Kept<Instance>*> Picture::List(const InstanceFilter& filter) c
     if (Fits(filter.name, instance.spec.name) &&
         Fits(filter.name_space, instance.spec.name_space) && Fits(filter.node, instance.node) &&
         Fits(filter.group, instance.member.group) && IsIn(instance, filter.network) &&
-        filter.among.Contains(instance.uuid)) {
+        filter.among.Contains(instance.uuid) &&
+        (!filter.lineage || LineageOf(instance) == *filter.lineage) &&
+        (!filter.only_failed || instance.state == InstanceState::kError)) {
       found.push_back(&instance);
     }
   });
@@ -83,6 +85,14 @@ std::vector<Group> Picture::List(const GroupFilter& filter) const {
   return found;
 }
 
+const Interface* Picture::InterfaceForGroupPorts(const Instance& member) const {
+  for (const Interface& nic : member.interfaces) {
+    const auto network = networks.find(nic.network);
+    if (!nic.ipv4.empty() && network != networks.end() && network->second->provide_nat) return &nic;
+  }
+  return nullptr;
+}
+
 std::vector<Guest> Picture::Guests(const std::optional<std::set<NetworkId>>& among) const {
   const auto is_listed = [&among](const NetworkId& network) {
     return !among || among->contains(network);
@@ -91,7 +101,6 @@ std::vector<Guest> Picture::Guests(const std::optional<std::set<NetworkId>>& amo
   for (const auto& [id, instance] : instances) {
     if (std::ranges::none_of(instance->interfaces, is_listed, &Interface::network)) continue;
     const auto group = std::ranges::find(groups, instance->member.group, &Group::uuid);
-    bool has_shared = group == groups.end();
     for (const Interface& one : instance->interfaces) {
       if (one.ipv4.empty()) continue;
       Guest& guest = guests.emplace_back(Guest{one.network, instance->spec.name, one.mac, one.ipv4,
@@ -102,10 +111,7 @@ std::vector<Guest> Picture::Guests(const std::optional<std::set<NetworkId>>& amo
       guest.group = group->name;
       guest.node = instance->node;
       guest.ready = instance->member.ready && IsThere(*instance);
-      const auto network = networks.find(one.network);
-      if (has_shared || network == networks.end() || !network->second->provide_nat) continue;
-      has_shared = true;
-      guest.shared = group->published;
+      if (&one == InterfaceForGroupPorts(*instance)) guest.shared = group->published;
     }
   }
   std::erase_if(guests, [&](const Guest& guest) { return !is_listed(guest.network); });

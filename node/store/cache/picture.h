@@ -56,9 +56,15 @@ struct Tasks {
     std::int64_t refresh_asked_us = 0;  ///< see Refresh
     bool operator==(const Image&) const = default;
   };
-  std::vector<Image> images;                    ///< that it needs, by source
-  std::set<InstanceId> snapshots;               ///< instances whose disks are to be copied
-  std::set<AgentOperationId> agent_operations;  ///< that have not ended
+  struct Snapshot {
+    double requested_at = 0;
+    bool is_scheduled = false;
+    bool operator==(const Snapshot&) const = default;
+  };
+  std::vector<Image> images;                     ///< that it needs, by source
+  std::map<InstanceId, Snapshot> snapshots;      ///< of the instances whose disks are to be copied
+  std::set<AgentOperationId> agent_operations;   ///< that have not ended
+  std::map<InstanceId, double> kept_disks = {};  ///< each with the time until which they stay
   bool operator==(const Tasks&) const = default;
 };
 
@@ -114,6 +120,8 @@ struct Picture {
   std::vector<const Kept<Network>*> List(const NetworkFilter& filter) const;
   std::vector<Interface> List(const InterfaceFilter& filter) const;
   std::vector<Group> List(const GroupFilter& filter) const;
+  /// The ports of a group lead to this interface of a member: its first one with NAT, or null.
+  const Interface* InterfaceForGroupPorts(const Instance& member) const;
   /// The guests of the networks `among`, or of all networks.
   std::vector<Guest> Guests(const std::optional<std::set<NetworkId>>& among = {}) const;
   /// The old and the new records of the instances that differ from `before`.

@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "node/store/cache/node_use.h"
+#include "node/store/instances/lab_deadlines.h"
 #include "node/store/nodes/node_store.h"
 
 namespace sf::store {
@@ -39,10 +40,12 @@ constexpr char kChanges[] =
     // Changes whenever a group does.
     " UNION ALL SELECT 'groups', CAST(COUNT(*) AS CHAR), CAST(SUM(version) AS CHAR),"
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
+    " UNION ALL SELECT 'labs', CAST(SUM(CRC32(CONCAT_WS(' ', namespace, name_hash, delete_at)))"
+    " AS CHAR), '', '' FROM lab_deadlines"
     // Nodes have no time of their last change, because each heartbeat would set it.
     " UNION ALL SELECT 'nodes', CAST(SUM(CRC32(CONCAT_WS(' ', name, ip, gossip_port, pid, state,"
     " drained, mesh_key, public_ip, public_ip6, addresses4, addresses6,"
-    " hardware))) AS CHAR), '', ''"
+    " public_subnets, hardware))) AS CHAR), '', ''"
     " FROM nodes"
     // The tasks of one node. Its images are those that it was asked for, and those of instances to
     // build. Many instances may have the same image, so the database must begin with the node's.
@@ -54,8 +57,12 @@ constexpr char kChanges[] =
     " WHERE i.node = ? AND i.state IN ('initial', 'creating')"
     " UNION ALL SELECT 'image', CONCAT('sf://blob/', uuid, '#sha256=', sha256), '', '' FROM blobs"
     " WHERE inspect_node = ?"
-    " UNION ALL SELECT 'snapshot', instance_uuid, '', '' FROM snapshots"
-    " WHERE node = ? AND state IN ('initial', 'creating')"
+    " UNION ALL SELECT 'snapshot', s.instance_uuid, CAST(s.created_at AS CHAR),"
+    " COALESCE(n.scheduled_for, '') FROM snapshots s"
+    " LEFT JOIN named_snapshots n ON n.artifact_uuid = s.artifact_uuid"
+    " WHERE s.node = ? AND s.state IN ('initial', 'creating')"
+    " UNION ALL SELECT 'kept', CAST(SUM(CRC32(CONCAT_WS(' ', uuid, kept_until))) AS CHAR), '', ''"
+    " FROM kept_disks WHERE node = ?"
     " UNION ALL SELECT 'operation', o.uuid, '', '' FROM agent_operations o"
     " JOIN instances i ON i.uuid = o.instance_uuid"
     " WHERE i.node = ? AND o.state IN ('queued', 'preflight', 'executing')";
@@ -112,7 +119,7 @@ bool TakeTask(const Row& row, Tasks& tasks) {
   if (kind == "image") {
     tasks.images.push_back({row.Text(1), row.Text(2) == "created", row.Integer(3)});
   } else if (kind == "snapshot") {
-    tasks.snapshots.insert(InstanceId(row.Text(1)));
+    tasks.snapshots[InstanceId(row.Text(1))] = {row.Real(2), !row.Text(3).empty()};
   } else if (kind == "operation") {
     tasks.agent_operations.emplace(row.Text(1));
   } else {
@@ -128,7 +135,7 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   const bool whole = begun >= whole_due_;
   const auto next_whole = whole ? begun + kWholePeriod : whole_due_;
   whole_due_ = begun;  // in case this fails
-  Changes changes = TRY(ReadChanges(whole));
+  Changes changes = TRY(ReadChanges(last, whole));
   Objects& objects = changes.objects;
   if (whole) {
     AddMissing(last.instances, changes.present.instances, objects.instances);
@@ -141,6 +148,9 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
       if (network->name == kJobsNetwork) objects.networks.insert(id.value);
     }
   }
+  // A group may have passed to another lab file.
+  if (changes.labs != labs_ || (!labs_.empty() && changes.groups != groups_))
+    TRY(FindMovedDeadlines(last, objects.instances));
   Picture picture = last;
   TRY(RenewInstances(objects.instances, picture));
   TRY(RenewNetworks(objects.networks, picture));
@@ -154,7 +164,7 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   const bool same_nodes = changes.nodes == nodes_;
   const bool with_nodes = with_heartbeats || whole || !same_nodes;
   if (with_nodes) {
-    picture.nodes = TRY(SelectNodes(store_.database, /*with_use=*/false));
+    picture.nodes = TRY(store_.nodes.ListWithoutUse());
     CountUse(picture);
   } else {
     for (const std::string& uuid : objects.instances) UpdateUse(last, InstanceId(uuid), picture);
@@ -171,17 +181,19 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   for (auto& [key, time] : changes.times) times_[key] = std::move(time);
   read_at_ = changes.now;
   groups_ = changes.groups;
+  labs_ = changes.labs;
+  kept_ = changes.kept;
   nodes_ = changes.nodes;
   whole_due_ = next_whole;
   return picture;
 }
 
-Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
+Result<PictureReader::Changes> PictureReader::ReadChanges(const Picture& last, bool whole) const {
   static const std::string kQuery = MakeChangesQuery();
   const std::string since = whole ? kLongAgo : read_at_;
   Changes changes;
   for (const Row& row : TRY(store_.database.Query(kQuery, since, since, since, since, self_, self_,
-                                                  self_, self_, self_))) {
+                                                  self_, self_, self_, self_))) {
     const std::string& kind = row.Text(0);
     if (kind == "now") {
       changes.now = row.Text(2);
@@ -192,8 +204,10 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
       changes.groups = fmt::format("{} {} {}", row.Text(1), row.Text(2), row.Text(3));
       continue;
     }
-    if (kind == "nodes") {
-      changes.nodes = row.Text(1);
+    if (kind == "nodes" || kind == "labs" || kind == "kept") {
+      (kind == "nodes"  ? changes.nodes
+       : kind == "labs" ? changes.labs
+                        : changes.kept) = row.Text(1);
       continue;
     }
     if (TakeClusterRow(row, changes.cluster) || TakeTask(row, changes.tasks)) continue;
@@ -210,7 +224,18 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
     }
     changes.times[key] = row.Text(2);
   }
+  changes.tasks.kept_disks =
+      changes.kept == kept_ ? last.tasks.kept_disks : TRY(store_.kept_disks.DeadlinesOn(self_));
   return changes;
+}
+
+Result<void> PictureReader::FindMovedDeadlines(const Picture& last, Keys& instances) const {
+  const LabDeadlines deadlines = TRY(store_.database.OnOneConnection<LabDeadlines>(
+      [](Session& session) { return LabDeadlines::Read(session, std::nullopt); }));
+  for (const auto& [id, instance] : last.instances) {
+    if (deadlines.Of(*instance) != instance->lab_deadline) instances.insert(id.value);
+  }
+  return {};
 }
 
 Result<void> PictureReader::RenewInstances(const Keys& uuids, Picture& picture) const {

@@ -44,10 +44,14 @@ class PictureReader {
     ClusterRows cluster;
     Tasks tasks;
     std::string groups;  ///< differs after each change of a group
+    std::string labs;    ///< differs after each change of a lab's deadline; empty if there is none
+    std::string kept;    ///< the same for the kept disks of this node
     std::string nodes;   ///< differs after each change of a node that a job must follow
   };
 
-  Result<Changes> ReadChanges(bool whole) const;
+  Result<Changes> ReadChanges(const Picture& last, bool whole) const;
+  /// Adds the `instances` whose lab file has another deadline now. Their rows do not show that.
+  Result<void> FindMovedDeadlines(const Picture& last, Keys& instances) const;
   Result<void> RenewInstances(const Keys& uuids, Picture& picture) const;
   Result<void> RenewNetworks(const Keys& uuids, Picture& picture) const;
   Result<void> RenewKeys(const Keys& names, Picture& picture) const;
@@ -57,6 +61,8 @@ class PictureReader {
   std::string read_at_;                              ///< by the database's clock
   std::map<std::string, std::string> times_;         ///< of all rows that were read
   std::string groups_;                               ///< Changes::groups when they were read
+  std::string labs_;                                 ///< the same for Changes::labs
+  std::string kept_;                                 ///< the same for Changes::kept
   std::string nodes_;                                ///< the same for Changes::nodes
   std::chrono::steady_clock::time_point whole_due_;  ///< when to compare all rows again
 };

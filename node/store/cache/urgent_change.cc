@@ -2,7 +2,6 @@
 #include "node/store/cache/urgent_change.h"
 
 #include <algorithm>
-#include <tuple>
 
 namespace sf::store {
 namespace {
@@ -12,20 +11,11 @@ bool ShouldRunOn(const NodeId& node, const Instance& instance) {
          instance.power_wanted;
 }
 
-bool IsReachableFromOutside(const Interface& nic) {
-  return !nic.floating.empty() || !nic.published.empty();
-}
-
-auto InboundRulesOf(const Interface& nic) {
-  return std::tie(nic.floating, nic.open_ports, nic.floating_from, nic.published);
-}
-
 bool MayCloseOrStop(const Instance& before, const Instance& after, const NodeId& self) {
   if (ShouldRunOn(self, before) && !ShouldRunOn(self, after)) return true;
   return std::ranges::any_of(before.interfaces, [&](const Interface& old) {
     const auto now = std::ranges::find(after.interfaces, old.uuid, &Interface::uuid);
-    return IsReachableFromOutside(old) &&
-           (now == after.interfaces.end() || InboundRulesOf(*now) != InboundRulesOf(old));
+    return !old.is_closed() && (now == after.interfaces.end() || now->ingress() != old.ingress());
   });
 }
 

@@ -16,7 +16,7 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
-#include "node/store/nodes/upgrade.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
@@ -30,17 +30,18 @@ using nlohmann::json;
 
 std::string GroupText(const json& value) { return value.is_null() ? "" : value.dump(); }
 
-Result<std::vector<Group>> SelectGroups(Session& session, const GroupFilter& filter, bool lock) {
+Result<std::vector<Group>> SelectGroups(Session& session, const GroupFilter& filter) {
   Where where;
   where.And("uuid = ?", filter.uuid);
   where.And("name = ?", filter.name);
   where.And("namespace = ?", filter.name_space);
-  where.sql += lock ? " FOR UPDATE" : " ORDER BY namespace, name";
+  where.sql += " ORDER BY namespace, name";
   return SelectRecords<Group>(session, "g", "instance_groups g WHERE " + where.sql, where.values);
 }
 
 Result<Group> LockGroup(Session& session, const GroupId& id) {
-  auto found = TRY(SelectGroups(session, {.uuid = id}, /*lock=*/true));
+  TRY(LockRow(session, kGroupRows, id));
+  auto found = TRY(SelectGroups(session, {.uuid = id}));
   if (found.empty()) return Fail(Code::kNotFound, "group {} not found", id);
   return std::move(found.front());
 }
@@ -80,21 +81,12 @@ std::vector<NewEvent> EventsOfChange(Group before, Group after) {
   return events;
 }
 
-/// 0.6.0 would give the members floating addresses with all ports open, or fail to create them.
-Result<void> CheckNodesKnowRequest(Session& session, const Group& group) {
-  const auto names_ports = [](const nlohmann::json& nic) { return IsGiven(nic, "open_ports"); };
-  if (!IsGiven(group.wanted, "network") ||
-      std::ranges::none_of(group.wanted["network"], names_ports))
-    return {};
-  return CheckAllUpgraded(session);
-}
-
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
                            const NewEvent& event) {
-  TRY(CheckNodesKnowProtocols(session, group.published));
+  const std::string column = TRY(ToColumn(session, group.published));
   TRY(session.Execute(
-      "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?",
-      ToText(group.published), group.uuid));
+      "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?", column,
+      group.uuid));
   return events.Add(session, event);
 }
 
@@ -175,7 +167,6 @@ Result<Group> GroupStore::Create(const Group& wanted) {
   TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockNamespace(session, wanted.name_space));
     TRY(CheckNames(session, wanted));
-    TRY(CheckNodesKnowRequest(session, wanted));
     const auto inserted = session.Execute(
         "INSERT INTO instance_groups (uuid, name, namespace, keep, ready, surge, wanted, previous,"
         " problem, metadata, ready_by, predates_job_isolation, created_at)"
@@ -195,7 +186,7 @@ Result<Group> GroupStore::Create(const Group& wanted) {
 
 Result<std::vector<Group>> GroupStore::List(const GroupFilter& filter) const {
   return database_.OnOneConnection<std::vector<Group>>(
-      [&](Session& session) { return SelectGroups(session, filter, /*lock=*/false); });
+      [&](Session& session) { return SelectGroups(session, filter); });
 }
 
 Result<Group> GroupStore::Find(const GroupId& id) const {
@@ -209,7 +200,6 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
     Group group = TRY(LockGroup(session, id));
     const Group before = group;
     const RequestEffects effects = TRY(change(group, TRY(SelectInstances(session, {.group = id}))));
-    TRY(CheckNodesKnowRequest(session, group));
     if (group.keep > before.keep) TRY(CheckNames(session, group));
     if (group.keep < before.keep) TRY(FreePlaces(session, group));
     if (effects.interfaces) TRY(ClaimGroupPorts(session, group, *effects.interfaces));
@@ -252,18 +242,19 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
       return Fail(Code::kInvalid, "group {} has reached the limit of {} published ports",
                   group.name, kMaxPorts);
     }
-    if (std::ranges::contains(group.published, port.port, &PublishedPort::port)) {
-      return Because(Reason::kAddressInUse,
-                     Fail(Code::kConflict, "port {} is already published", port.port));
+    if (const auto taken = FindOverlap(group.published, port.range());
+        taken != group.published.end()) {
+      return Because(Reason::kAddressInUse, Fail(Code::kConflict, "port {} is already published",
+                                                 ToString(taken->range())));
     }
     group.published.push_back(port);
     TRY(ClaimGroupPorts(session, group, interfaces, in_cluster));
-    if (port.is_public) TRY(CheckMayBePublic(session, group.name_space, port.port));
+    TRY(CheckMayPublish(session, group.name_space, port, in_cluster));
     return SetGroupPorts(session, events_, group, PublishedEvent(id, port));
   });
 }
 
-Result<void> GroupStore::Unpublish(const GroupId& id, int port, Protocol protocol) {
+Result<void> GroupStore::Unpublish(const GroupId& id, PortRange port, Protocol protocol) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
     TRY(ClosePort(group.published, port, protocol));

@@ -56,7 +56,7 @@ class GroupStore {
   /// those of InterfaceStore::Publish().
   Result<void> Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
                        const PortSpec& wanted, bool in_cluster);
-  Result<void> Unpublish(const GroupId& id, int port,
+  Result<void> Unpublish(const GroupId& id, PortRange port,
                          Protocol protocol = Protocol::kBoth);  ///< kNotFound
   /// Makes this port of the members the health check, for as long as it is published.
   Result<void> AdoptPort(const GroupId& id, int port);

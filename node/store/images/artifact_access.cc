@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shares artifacts with other namespaces, and records their downloads.
 #include "node/store/images/artifact_store.h"
-#include "node/store/nodes/upgrade.h"
+#include "node/store/images/uncleaned_disks.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 
@@ -23,7 +24,6 @@ Result<void> KeepOlderVersionsPrivate(Session& session, const ArtifactId& id) {
               id))
           .at(0);
   const bool has_older = versions.Integer(0) > 1;
-  if (has_older) TRY(CheckAllUpgraded(session));
   TRY(session.Execute("UPDATE artifacts SET shared_from = ? WHERE uuid = ?",
                       has_older ? versions.Integer(1) : 0, id));
   return {};
@@ -43,6 +43,7 @@ Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared)
         TRY(session.Execute("UPDATE artifacts SET shared_with_children = ?, version = version + 1"
                             " WHERE uuid = ? AND shared_with_children <> ?",
                             shared ? 1 : 0, id, shared ? 1 : 0));
+    if (shared) TRY(CheckSharesNoUserData(session, id, ArtifactChange::kShared));
     if (changed == 0) return {};
     return events_.Add(session, {shared ? Action::kArtifactShared : Action::kArtifactUnshared,
                                  id,
@@ -64,7 +65,7 @@ Result<void> ArtifactStore::RecordDownload(const BlobId& blob, const NamespaceSc
                                     where.sql + " ORDER BY a.uuid",
                                 where.values))) {
       // Parts may be requested in parallel.
-      TRY(session.Query("SELECT 1 FROM artifacts WHERE uuid = ? FOR UPDATE", row.Text(0)));
+      TRY(LockRow(session, kArtifactRows, row.Text(0)));
       const NewEvent event{
           Action::kArtifactDownloaded, ArtifactId(row.Text(0)), {{"blob_uuid", blob.value}}};
       if (!is_part || !TRY(WasJustAdded(session, event, kLongestPause)))
@@ -79,6 +80,7 @@ Result<void> ArtifactStore::SetShared(Session& session, const ArtifactId& id, bo
   const auto changed = TRY(session.Execute(
       "UPDATE artifacts SET shared = ?, version = version + 1 WHERE uuid = ? AND shared <> ?",
       shared ? 1 : 0, id, shared ? 1 : 0));
+  if (shared) TRY(CheckSharesNoUserData(session, id, ArtifactChange::kShared));
   if (changed == 0) return {};
   return events_.Add(session, {shared ? Action::kArtifactShared : Action::kArtifactUnshared, id});
 }

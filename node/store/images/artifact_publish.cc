@@ -2,6 +2,8 @@
 // Makes an existing blob a version of an artifact.
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
+#include "node/store/images/uncleaned_disks.h"
+#include "node/store/row_lock.h"
 
 namespace sf::store {
 
@@ -11,8 +13,9 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication,
   const auto publish = [&](Session& session) -> Result<ArtifactId> {
     const Limits limits = TRY(LockNamespace(session, publication.name_space));
     // The lock prevents its removal until the version refers to it.
+    TRY(LockRow(session, kBlobRows, publication.blob));
     const auto blob =
-        TRY(session.Query("SELECT sha256 FROM blobs WHERE uuid = ? FOR UPDATE", publication.blob));
+        TRY(session.Query("SELECT sha256 FROM blobs WHERE uuid = ?", publication.blob));
     if (blob.empty()) return Fail(Code::kNotFound, "blob {} not found", publication.blob);
     const ArtifactId id = TRY(EnsureArtifact(session, publication.name_space, publication.type,
                                              publication.source_url, publication.shared));
@@ -27,7 +30,8 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication,
                           " ORDER BY version_index DESC LIMIT 1",
                           id));
     if (!newest.empty() && newest[0].Text(0) == publication.blob.value) return id;
-    dropped = TRY(AddVersion(session, id.value, publication.blob.value));
+    dropped = TRY(AddVersion(session, id.value, publication.blob.value, /*is_given=*/true));
+    TRY(CheckSharesNoUserData(session, id, ArtifactChange::kNewVersion));
     TRY(CheckLimits(session, publication.name_space, limits, {{"disk", 0}}));  // It counts already.
     NewEvent event{publication.action, id, publication.extra};
     event.extra.update({{"blob_uuid", publication.blob.value}, {"sha256", blob[0].Text(0)}});

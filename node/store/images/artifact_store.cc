@@ -3,13 +3,16 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "node/base/uuid.h"
 #include "node/store/access/leftovers.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
 #include "node/store/images/named_snapshot_store.h"
 #include "node/store/key_ranges.h"
 #include "node/store/metadata.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
@@ -19,24 +22,39 @@ namespace {
 
 using nlohmann::json;
 
-/// SQL for the instances and the references of the blob `b`. `reader`: the namespaces whose
-/// instances are named. Others may use the same image.
-std::string UsersOfBlob(const NamespaceScope& reader, std::vector<Parameter>& values) {
-  const std::string theirs = InScope("i.namespace", reader, values);
-  return fmt::format(
-      "(SELECT GROUP_CONCAT(DISTINCT d.instance_uuid SEPARATOR ' ') FROM instance_disks d"
-      " JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
-      " WHERE d.blob_uuid = b.uuid AND {}), {}",
-      theirs, ReferencesToBlob(reader, values));
+/// Fills in the instances of `reader` that use each version. Others may use the same image.
+Result<void> AddUsers(Session& session, const NamespaceScope& reader,
+                      std::vector<Artifact>& artifacts) {
+  constexpr std::size_t kMaxNamedBlobs = 16;
+  auto versions = artifacts | std::views::transform(&Artifact::versions) | std::views::join;
+  std::vector<BlobId> blobs;
+  for (const ArtifactVersion& version : versions) blobs.push_back(version.blob.uuid);
+  if (blobs.empty()) return {};
+  Where where;
+  where.And("i.state <> 'deleted'");
+  where.AndIn("i.namespace", reader);
+  // With their UUIDs, the optimiser sees whether the blobs or the reader have fewer instances.
+  if (blobs.size() <= kMaxNamedBlobs) where.And(AnyOf("d.blob_uuid", blobs, where.values));
+  std::map<std::string, std::set<std::string>> users;
+  for (const Row& row :
+       TRY(session.QueryBound("SELECT d.blob_uuid, i.uuid FROM instance_disks d"
+                              " JOIN instances i ON i.uuid = d.instance_uuid WHERE " +
+                                  where.sql,
+                              where.values)))
+    users[row.Text(0)].insert(row.Text(1));
+  for (ArtifactVersion& version : versions)
+    version.instances.assign_range(users[version.blob.uuid.value]);
+  return {};
 }
 
 /// A condition on the artifact `a`.
 Where ToCondition(const ArtifactFilter& filter) {
   Where where;
   if (filter.visible_to.is_none()) where.And("FALSE");
-  // In this form, it is a few ranges of the key by_sharing.
+  // In this form, it is a few ranges of the key by_sharing_and_type.
   if (!filter.visible_to.is_all()) {
     std::string owners = InScope("a.namespace", filter.visible_to, where.values);
+    if (filter.without_own_snapshots) owners += " AND a.type <> 'snapshot'";
     if (!filter.parent.empty()) {
       owners += " OR (a.namespace = ? AND a.shared_with_children)";
       where.values.emplace_back(filter.parent.value);
@@ -48,6 +66,7 @@ Where ToCondition(const ArtifactFilter& filter) {
   where.And("a.namespace = ?", filter.owner);
   where.And("a.type = ?", filter.type);
   where.And("a.url_hash = SHA2(?, 256)", filter.source_url);
+  where.And("a.source_url LIKE ?", filter.url_pattern);
   where.And(
       "EXISTS (SELECT 1 FROM artifact_versions h JOIN blob_locations l"
       " ON l.blob_uuid = h.blob_uuid WHERE h.artifact_uuid = a.uuid AND l.node = ?)",
@@ -58,9 +77,8 @@ Where ToCondition(const ArtifactFilter& filter) {
 Result<ArtifactVersion> ToVersion(const Row& row) {
   ArtifactVersion version;
   version.index = row.Integer(1);
-  TRY(ReadColumn(row, 2, version.instances));
-  version.references = row.Integer(3);
-  version.blob = TRY(ReadRecord<Blob>(row, 4));
+  version.references = row.Integer(2);
+  version.blob = TRY(ReadRecord<Blob>(row, 3));
   return version;
 }
 
@@ -70,14 +88,15 @@ Result<std::vector<Artifact>> SelectArtifacts(Session& session, const ArtifactFi
       session, "a", "artifacts a WHERE " + where.sql + " ORDER BY a.created_at, a.uuid",
       where.values));
   std::vector<Parameter> values;
-  const std::string users = filter.with_users ? UsersOfBlob(filter.visible_to, values) : "'', 0";
+  const std::string references =
+      filter.with_users ? ReferencesToBlob(filter.visible_to, values) : "0";
   values.insert(values.end(), where.values.begin(), where.values.end());
   const auto versions = TRY(session.QueryBound(
       fmt::format("SELECT v.artifact_uuid, v.version_index, {}, {} FROM artifacts a"
                   " STRAIGHT_JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
                   " STRAIGHT_JOIN blobs b ON b.uuid = v.blob_uuid"
                   " WHERE {} ORDER BY v.artifact_uuid, v.version_index",
-                  users, ColumnsOf<Blob>("b"), where.sql),
+                  references, ColumnsOf<Blob>("b"), where.sql),
       values));
   std::map<std::string_view, Artifact*> by_uuid;
   for (Artifact& artifact : artifacts) by_uuid[artifact.uuid.value] = &artifact;
@@ -88,6 +107,7 @@ Result<std::vector<Artifact>> SelectArtifacts(Session& session, const ArtifactFi
   for (Artifact& artifact : artifacts) {
     if (!filter.visible_to.Contains(artifact.name_space)) artifact.HideUnsharedVersions();
   }
+  if (filter.with_users) TRY(AddUsers(session, filter.visible_to, artifacts));
   return artifacts;
 }
 
@@ -128,7 +148,7 @@ Result<void> RecordCached(Session& session, const std::string& blob_uuid,
 
 std::string ReferencesToBlob(const NamespaceScope& reader, std::vector<Parameter>& values) {
   const auto visible = [&] {
-    return " artifact_versions r JOIN artifacts l ON l.uuid = r.artifact_uuid"
+    return " artifact_versions r STRAIGHT_JOIN artifacts l ON l.uuid = r.artifact_uuid"
            " AND ((l.shared AND r.version_index >= l.shared_from) OR " +
            InScope("l.namespace", reader, values) + ")";
   };
@@ -174,10 +194,11 @@ Result<bool> DeleteArtifact(Session& session, const ArtifactId& id) {
       id));
   if (changed == 0) return false;
   TRY(DropLargeMetadata(session, kArtifactMetadata, id.value));
-  // An instance refers to its blobs only when it is built, so they must stay for a while.
+  // Its blobs stay for an hour from now, unless a node needs their space: see deleted_blobs.h.
   TRY(
       session.Execute("UPDATE blobs b JOIN artifact_versions v ON v.blob_uuid = b.uuid"
-                      " SET b.last_used = UNIX_TIMESTAMP(NOW(6)) WHERE v.artifact_uuid = ?",
+                      " JOIN artifacts a ON a.uuid = v.artifact_uuid"
+                      " SET b.last_used = a.updated_at WHERE a.uuid = ?",
                       id));
   return true;
 }
@@ -186,10 +207,7 @@ Result<Artifact> ArtifactStore::Request(const NamespaceId& name_space, const std
                                         bool shared, const NodeId& node, Freshness freshness) {
   const ArtifactId id =
       TRY(database_.Transaction<ArtifactId>([&](Session& session) -> Result<ArtifactId> {
-        const auto space = TRY(session.Query(
-            "SELECT 1 FROM namespaces WHERE name = ? AND state = 'created' LOCK IN SHARE MODE",
-            name_space));
-        if (space.empty()) return Fail(Code::kNotFound, "namespace {} not found", name_space);
+        TRY(LockNamespace(session, name_space));
         const ArtifactId made = TRY(EnsureArtifact(session, name_space, "image", url, shared));
         if (shared) TRY(SetShared(session, made, true));
         if (freshness == Freshness::kAskSource) {
@@ -280,12 +298,13 @@ Result<void> ArtifactStore::RecordProgress(const std::string& url, std::int64_t 
 
 Result<std::vector<std::string>> ArtifactStore::AddVersion(Session& session,
                                                            const std::string& artifact,
-                                                           const std::string& blob) {
+                                                           const std::string& blob, bool is_given) {
   TRY(session.Execute("UPDATE artifacts SET last_index = last_index + 1 WHERE uuid = ?", artifact));
   TRY(
-      session.Execute("INSERT INTO artifact_versions (artifact_uuid, version_index, blob_uuid)"
-                      " SELECT uuid, last_index, ? FROM artifacts WHERE uuid = ?",
-                      blob, artifact));
+      session.Execute("INSERT INTO artifact_versions (artifact_uuid, version_index, blob_uuid,"
+                      " created_at, is_given) SELECT uuid, last_index, ?, UNIX_TIMESTAMP(NOW(6)), ?"
+                      " FROM artifacts WHERE uuid = ?",
+                      blob, is_given, artifact));
   return DropOldVersions(session, artifact);
 }
 
@@ -333,7 +352,7 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
           continue;
         }
       }
-      if (changed) TRY(AddVersion(session, uuid, blob_uuid));
+      if (changed) TRY(AddVersion(session, uuid, blob_uuid, /*is_given=*/false));
       TRY(session.Execute(
           "UPDATE artifacts SET state = 'created', fetched_bytes = ?, total_bytes = ?,"
           " error_message = IF(refresh_asked_us > 0, ?, ''),"
@@ -391,7 +410,7 @@ Result<void> ArtifactStore::DeleteVersion(const ArtifactId& id, std::int64_t ind
     TRY(CheckIsNoNamedSnapshot(session, id));
     // The artifact's row is the lock of its versions. If two calls delete the last two versions,
     // one of them also deletes the artifact.
-    TRY(session.Query("SELECT 1 FROM artifacts WHERE uuid = ? FOR UPDATE", id));
+    TRY(LockRow(session, kArtifactRows, id));
     const auto rows = TRY(session.Query(
         "SELECT v.version_index FROM artifact_versions v JOIN artifacts a"
         " ON a.uuid = v.artifact_uuid AND a.live = 1 WHERE v.artifact_uuid = ? FOR UPDATE",

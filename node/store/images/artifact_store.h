@@ -34,9 +34,12 @@ struct ArtifactFilter {
   NamespaceId parent = {};  ///< with `visible_to`: also those that it shares with its children
   std::optional<ArtifactId> uuid = {};  ///< also a deleted one
   std::optional<std::string> source_url = {};
-  std::optional<NodeId> on = {};  ///< with a version whose file is on this node
+  std::optional<std::string> url_pattern = {};  ///< for LIKE
+  std::optional<NodeId> on = {};                ///< with a version whose file is on this node
   std::optional<NamespaceId> owner = {};
   std::optional<std::string> type = {};
+  /// Leaves out the snapshots that `visible_to` sees only as their owner, which may be very many.
+  bool without_own_snapshots = false;
   /// Fills in `instances` and `references` of the versions, which reads a row for each of them.
   bool with_users = false;
 };
@@ -131,7 +134,7 @@ class ArtifactStore {
                                           const NamespaceScope& among) const;
   /// This and DropOldVersions() return a sentence for each version that they delete.
   Result<std::vector<std::string>> AddVersion(Session& session, const std::string& artifact,
-                                              const std::string& blob);
+                                              const std::string& blob, bool is_given);
   Result<void> FailFetch(Session& session, const std::string& artifact, const std::string& message);
   Result<void> SetShared(Session& session, const ArtifactId& id, bool shared);
   Result<std::vector<std::string>> DropOldVersions(Session& session, const std::string& artifact);

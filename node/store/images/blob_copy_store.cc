@@ -9,6 +9,7 @@
 
 #include "node/store/nodes/node_store.h"
 #include "node/store/records.h"
+#include "node/store/row_lock.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -55,6 +56,19 @@ constexpr const char* kReplicaIsUnverified =
     "(l.verify_asked_us <> l.verify_done_us AND n.state = 'created')";
 
 std::int64_t Microseconds(std::chrono::microseconds time) { return time.count(); }
+
+constexpr const char* kCopiesOfBlob =
+    "b.uuid, b.size, IF(b.stored, b.sha256, ''),"
+    " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations WHERE blob_uuid = b.uuid),"
+    " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_copies WHERE blob_uuid = b.uuid)";
+
+BlobCopies ToBlobCopies(const Row& row) {
+  return {.blob = BlobId(row.Text(0)),
+          .bytes = row.Integer(1),
+          .holders = NodesIn(row.Text(3)),
+          .coming = NodesIn(row.Text(4)),
+          .sha256 = row.Text(2)};
+}
 
 Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId& node) {
   const std::string sql = fmt::format(
@@ -122,25 +136,23 @@ Result<std::vector<BlobCopies>> BlobCopyStore::List(const NodeId& and_all_of) co
       " STRAIGHT_JOIN agent_operation_blobs o ON o.blob_uuid = l.blob_uuid WHERE n.drained",
       kSelectUses);
   const std::string sql = fmt::format(
-      "SELECT b.uuid, b.size, IF(b.stored, b.sha256, ''),"
-      " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations WHERE blob_uuid = b.uuid),"
-      " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_copies WHERE blob_uuid = b.uuid)"
-      " FROM ({}) u STRAIGHT_JOIN blobs b ON b.uuid = u.blob_uuid"
+      "SELECT {} FROM ({}) u STRAIGHT_JOIN blobs b ON b.uuid = u.blob_uuid"
       " WHERE b.stored OR u.is_named",
-      uses);
+      kCopiesOfBlob, uses);
   std::vector<BlobCopies> blobs;
-  for (const Row& row : TRY(database_.Query(sql, and_all_of))) {
-    blobs.push_back({.blob = BlobId(row.Text(0)),
-                     .bytes = row.Integer(1),
-                     .holders = NodesIn(row.Text(3)),
-                     .coming = NodesIn(row.Text(4)),
-                     .sha256 = row.Text(2)});
-  }
+  for (const Row& row : TRY(database_.Query(sql, and_all_of))) blobs.push_back(ToBlobCopies(row));
   std::ranges::sort(blobs, {}, &BlobCopies::blob);
   blobs.erase(std::unique(blobs.begin(), blobs.end(),
                           [](const auto& a, const auto& b) { return a.blob == b.blob; }),
               blobs.end());
   return blobs;
+}
+
+Result<BlobCopies> BlobCopyStore::Find(const BlobId& blob) const {
+  const auto rows = TRY(
+      database_.Query(fmt::format("SELECT {} FROM blobs b WHERE b.uuid = ?", kCopiesOfBlob), blob));
+  if (rows.empty()) return Fail(Code::kNotFound, "blob {} not found", blob);
+  return ToBlobCopies(rows.front());
 }
 
 Result<BlobUse> BlobCopyStore::UseOf(const BlobId& blob) const {
@@ -159,6 +171,18 @@ Result<std::vector<BlobId>> BlobCopyStore::ComingTo(const NodeId& node) const {
        TRY(database_.Query("SELECT blob_uuid FROM blob_copies WHERE node = ?", node)))
     blobs.emplace_back(row.Text(0));
   return blobs;
+}
+
+Result<std::vector<std::string>> BlobCopyStore::BasesOn(const NodeId& node) const {
+  std::vector<std::string> digests;
+  for (const Row& row :
+       TRY(database_.Query("SELECT b.sha256 FROM (SELECT DISTINCT base_uuid FROM blob_bases) t"
+                           " JOIN blob_locations l ON l.blob_uuid = t.base_uuid AND l.node = ?"
+                           " JOIN blobs b ON b.uuid = t.base_uuid",
+                           node))) {
+    digests.push_back(row.Text(0));
+  }
+  return digests;
 }
 
 Result<void> BlobCopyStore::Begin(const BlobId& blob, const NodeId& node) {
@@ -204,6 +228,8 @@ Result<bool> BlobCopyStore::GiveUp(const BlobId& blob, const NodeId& node, std::
                       " LOCK IN SHARE MODE",
                       blob, node));
     if (!used.empty()) return false;
+    // The row is written only now, because nodes often ask in vain.
+    TRY(LockRow(session, kBlobRows, blob));
     const auto gone = TRY(
         session.Execute("DELETE FROM blob_locations WHERE blob_uuid = ? AND node = ?", blob, node));
     return gone > 0;
@@ -216,6 +242,15 @@ Result<bool> BlobCopyStore::AskToVerify(const BlobId& blob, const NodeId& node) 
       " WHERE blob_uuid = ? AND node <> ? AND verify_asked_us < {0} - ?",
       kNowUs);
   return TRY(database_.Execute(sql, blob, node, Microseconds(kVerificationLasts))) > 0;
+}
+
+Result<void> BlobCopyStore::AskAllToVerify(const BlobId& blob, std::chrono::seconds recent) {
+  const std::string sql = fmt::format(
+      "UPDATE blob_locations SET verify_asked_us = {0}"
+      " WHERE blob_uuid = ? AND verify_asked_us = verify_done_us AND verify_asked_us < {0} - ?",
+      kNowUs);
+  TRY(database_.Execute(sql, blob, Microseconds(recent)));
+  return {};
 }
 
 Result<std::vector<NodeId>> BlobCopyStore::Verifying(const BlobId& blob) const {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "node/model/blob.h"
@@ -31,13 +32,16 @@ class BlobCopyStore {
 
   /// The blobs that need replicas, by UUID. With `and_all_of`, also all others of that node.
   Result<std::vector<BlobCopies>> List(const NodeId& and_all_of = {}) const;
+  Result<BlobCopies> Find(const BlobId& blob) const;  ///< kNotFound
   Result<BlobUse> UseOf(const BlobId& blob) const;
-  /// The blobs that `node` has begun to copy, whatever their use.
+  /// The blobs that `node` has begun or was asked to copy, whatever their use.
   Result<std::vector<BlobId>> ComingTo(const NodeId& node) const;
+  /// The digests of the files on `node` that a difference or a thin image adds to.
+  Result<std::vector<std::string>> BasesOn(const NodeId& node) const;
   /// The copies on silent nodes do not count, but those on stopped nodes do.
   Result<std::vector<StrandedFile>> StrandedOn(const NodeId& node) const;
 
-  /// `node` begins to copy the blob.
+  /// `node` begins to copy the blob, or is asked to.
   Result<void> Begin(const BlobId& blob, const NodeId& node);
   /// `node` no longer copies the blob. `here`: it has the file now, which is recorded unless the
   /// blob was deleted meanwhile.
@@ -51,6 +55,8 @@ class BlobCopyStore {
   /// Asks the holders of the blob other than `node` to verify their replicas, unless they were
   /// asked recently. Returns whether that is news to one of them.
   Result<bool> AskToVerify(const BlobId& blob, const NodeId& node);
+  /// Asks all its holders, except those that were asked within `recent`, or are still verifying.
+  Result<void> AskAllToVerify(const BlobId& blob, std::chrono::seconds recent);
   /// The running nodes that have yet to verify their replica of the blob.
   Result<std::vector<NodeId>> Verifying(const BlobId& blob) const;
   /// The blobs that `node` should verify, each with the time of the request.

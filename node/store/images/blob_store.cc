@@ -14,30 +14,38 @@ namespace {
 
 using nlohmann::json;
 
+/// Returns an SQL condition that is true if `filter` may read the blob whose UUID is in `column`.
+std::string IsReadable(std::string_view column, const BlobFilter& filter,
+                       std::vector<Parameter>& values) {
+  std::string owners = InScope("a.namespace", filter.of, values);
+  if (filter.or_shared) owners += " OR (a.shared AND v.version_index >= a.shared_from)";
+  if (!filter.parent.empty()) {
+    owners +=
+        " OR (a.namespace = ? AND a.shared_with_children AND v.version_index >= a.shared_from)";
+    values.emplace_back(filter.parent.value);
+  }
+  std::string sql = fmt::format(
+      "(EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a"
+      " ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = {} AND a.live = 1 AND ({}))",
+      column, owners);
+  sql += fmt::format(
+      " OR EXISTS (SELECT 1 FROM agent_operation_blobs r JOIN agent_operations o"
+      " ON o.uuid = r.operation_uuid WHERE r.blob_uuid = {} AND {})",
+      column, InScope("o.namespace", filter.of, values));
+  return sql + fmt::format(
+                   " OR EXISTS (SELECT 1 FROM blob_bases t JOIN artifact_versions v"
+                   " ON v.blob_uuid = t.blob_uuid JOIN artifacts a ON a.uuid = v.artifact_uuid"
+                   " WHERE t.base_uuid = {} AND a.live = 1 AND {}))",
+                   column, InScope("a.namespace", filter.of, values));
+}
+
 Where ToCondition(const BlobFilter& filter) {
   Where condition;
   if (filter.of.is_none()) condition.And("FALSE");
-  if (!filter.of.is_all()) {
-    std::string owners = InScope("a.namespace", filter.of, condition.values);
-    if (filter.or_shared) owners += " OR (a.shared AND v.version_index >= a.shared_from)";
-    if (!filter.parent.empty()) {
-      owners +=
-          " OR (a.namespace = ? AND a.shared_with_children AND v.version_index >= a.shared_from)";
-      condition.values.emplace_back(filter.parent.value);
-    }
-    condition.sql += fmt::format(
-        " AND (EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a"
-        " ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = b.uuid AND a.live = 1 AND ({}))",
-        owners);
-    condition.sql += fmt::format(
-        " OR EXISTS (SELECT 1 FROM agent_operation_blobs r JOIN agent_operations o"
-        " ON o.uuid = r.operation_uuid WHERE r.blob_uuid = b.uuid AND {})",
-        InScope("o.namespace", filter.of, condition.values));
-    condition.sql += fmt::format(
-        " OR EXISTS (SELECT 1 FROM blob_bases t JOIN artifact_versions v ON v.blob_uuid ="
-        " t.blob_uuid JOIN artifacts a ON a.uuid = v.artifact_uuid"
-        " WHERE t.base_uuid = b.uuid AND a.live = 1 AND {}))",
-        InScope("a.namespace", filter.of, condition.values));
+  if (!filter.of.is_all()) condition.And(IsReadable("b.uuid", filter, condition.values));
+  if (!filter.of.is_all() && filter.with_readable_bases) {
+    condition.And("NOT EXISTS (SELECT 1 FROM blob_bases u WHERE u.blob_uuid = b.uuid AND NOT " +
+                  IsReadable("u.base_uuid", filter, condition.values) + ")");
   }
   condition.And("b.uuid = ?", filter.uuid);
   condition.AndIn("b.uuid", filter.among);
@@ -66,7 +74,7 @@ void ListFields(Holding& holding, auto field) {
         "MAX(a.shared_with_children AND v.version_index >= a.shared_from)");
   field("", holding.predates_own_metadata,
         "MIN(a.created_at) < (SELECT applied_at FROM schema_steps WHERE step = 26)");
-  field("", holding.since, "MIN(a.created_at)");
+  field("", holding.since, "MIN(GREATEST(a.created_at, v.created_at))");
   field("", holding.updated_at, "MAX(a.updated_at)");
 }
 
@@ -86,7 +94,11 @@ void ChooseHolder(const BlobFilter& filter, const std::vector<Holding>& holdings
   // Older releases kept one set of metadata, without its authors.
   const bool may_be_author = chosen == holdings.begin() || (found && chosen->predates_own_metadata);
   if (!may_be_author) stored.metadata = json::object();
-  if (!found || filter.of.is_all()) return;
+  if (filter.of.is_all()) return;
+  if (!found) {
+    stored.blob.fetched_at = stored.blob.last_used;
+    return;
+  }
   stored.blob.fetched_at = std::max(stored.blob.fetched_at, chosen->since);
   stored.blob.last_used = std::max(stored.blob.fetched_at, chosen->updated_at);
 }
@@ -143,45 +155,42 @@ Result<std::vector<StoredBlob>> SelectBlobs(Session& session, const BlobFilter& 
 
 Result<std::vector<StoredBlob>> BlobStore::List(const BlobFilter& filter) const {
   const Where condition = ToCondition(filter);
-  const auto query = [&](Session& session, std::string_view select, std::string_view order) {
-    return session.QueryBound(fmt::format("{} WHERE {} {}", select, condition.sql, order),
-                              condition.values);
-  };
-  return database_.OnOneConnection<std::vector<StoredBlob>>(
-      [&](Session& session) -> Result<std::vector<StoredBlob>> {
-        auto blobs = TRY(SelectBlobs(session, filter, condition));
-        std::map<std::string, std::size_t> position;
-        for (std::size_t i = 0; i < blobs.size(); ++i) position[blobs[i].blob.uuid.value] = i;
-        const auto blob_of = [&](const Row& row) -> StoredBlob* {
-          const auto found = position.find(row.Text(0));
-          return found == position.end() ? nullptr : &blobs[found->second];
-        };
-        // Skips nodes without a record.
-        for (const Row& row : TRY(query(session,
-                                        "SELECT l.blob_uuid, l.node, l.bytes, l.file_sha256"
-                                        " FROM blob_locations l"
-                                        " JOIN nodes n ON n.name = l.node"
-                                        " JOIN blobs b ON b.uuid = l.blob_uuid",
-                                        "ORDER BY l.node"))) {
-          if (StoredBlob* const blob = blob_of(row)) {
-            blob->locations.push_back({NodeId(row.Text(1)), row.Integer(2), row.Text(3)});
-          }
-        }
-        if (!filter.with_users) return blobs;
-        for (const Row& row :
-             TRY(query(session,
-                       "SELECT DISTINCT d.blob_uuid, d.instance_uuid, i.namespace"
-                       " FROM instance_disks d"
-                       " JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
-                       " JOIN blobs b ON b.uuid = d.blob_uuid",
-                       "ORDER BY d.instance_uuid"))) {
-          // Others may use the same image.
-          const bool visible = filter.of.Contains(NamespaceId(row.Text(2)));
-          StoredBlob* const blob = blob_of(row);
-          if (visible && blob != nullptr) blob->instances.push_back(row.Text(1));
-        }
-        return blobs;
-      });
+
+  return database_.OnOneConnection<std::vector<StoredBlob>>([&](Session& session)
+                                                                -> Result<std::vector<StoredBlob>> {
+    auto blobs = TRY(SelectBlobs(session, filter, condition));
+    std::map<std::string, std::size_t> position;
+    for (std::size_t i = 0; i < blobs.size(); ++i) position[blobs[i].blob.uuid.value] = i;
+    const auto blob_of = [&](const Row& row) -> StoredBlob* {
+      const auto found = position.find(row.Text(0));
+      return found == position.end() ? nullptr : &blobs[found->second];
+    };
+    // Skips nodes without a record.
+    for (const Row& row : TRY(session.QueryBound(
+             fmt::format("SELECT l.blob_uuid, l.node, l.bytes, l.file_sha256"
+                         " FROM blob_locations l JOIN nodes n ON n.name = l.node"
+                         " JOIN blobs b ON b.uuid = l.blob_uuid WHERE {} ORDER BY l.node",
+                         condition.sql),
+             condition.values))) {
+      if (StoredBlob* const blob = blob_of(row)) {
+        blob->locations.push_back({NodeId(row.Text(1)), row.Integer(2), row.Text(3)});
+      }
+    }
+    if (!filter.with_users) return blobs;
+    // Others may use the same image.
+    Where users = condition;
+    users.AndIn("i.namespace", filter.of);
+    for (const Row& row : TRY(session.QueryBound(
+             fmt::format("SELECT DISTINCT d.blob_uuid, d.instance_uuid FROM instance_disks d"
+                         " JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
+                         " JOIN blobs b ON b.uuid = d.blob_uuid"
+                         " WHERE {} ORDER BY d.instance_uuid",
+                         users.sql),
+             users.values))) {
+      if (StoredBlob* const blob = blob_of(row)) blob->instances.push_back(row.Text(1));
+    }
+    return blobs;
+  });
 }
 
 Result<Blob> BlobStore::Store(const NodeId& node, const Blob& given) {
@@ -223,11 +232,11 @@ Result<Blob> BlobStore::Store(const NodeId& node, const Blob& given) {
     return blob;
   });
   const std::lock_guard lock(mutex_);
-  if (stored) stored_.insert(stored->uuid);
+  if (stored) stored_.push_back(*stored);
   return stored;
 }
 
-std::set<BlobId> BlobStore::TakeStored() {
+std::vector<Blob> BlobStore::TakeStored() {
   const std::lock_guard lock(mutex_);
   return std::exchange(stored_, {});
 }
@@ -325,6 +334,15 @@ Result<std::string> BlobStore::NameOf(const BlobId& id) const {
   const auto rows = TRY(database_.Query(
       "SELECT a.source_url FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
       " WHERE v.blob_uuid = ? ORDER BY a.type = 'label', a.source_url LIMIT 1",
+      id));
+  return rows.empty() ? "" : rows[0].Text(0);
+}
+
+Result<std::string> BlobStore::SourceOf(const BlobId& id) const {
+  const auto rows = TRY(database_.Query(
+      "SELECT a.source_url FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
+      " WHERE v.blob_uuid = ? AND NOT v.is_given AND a.source_url NOT LIKE 'sf://%'"
+      " ORDER BY a.source_url LIMIT 1",
       id));
   return rows.empty() ? "" : rows[0].Text(0);
 }

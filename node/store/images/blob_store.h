@@ -16,6 +16,8 @@
 
 namespace sf::store {
 
+/// Equal files are one blob, whoever owns them. So `of` is the only way by which a request may
+/// reach a blob: it follows the rows that the caller may read.
 struct BlobFilter {
   /// Blobs of the artifacts and agent operations of these namespaces. An empty scope does not even
   /// get shared ones.
@@ -26,6 +28,8 @@ struct BlobFilter {
   std::optional<std::string> sha256 = {};
   std::optional<std::string> sha512 = {};
   std::optional<NodeId> on = {};  ///< a node that has its file
+  /// With `of`: only blobs whose bases it selects, too. A shared thin image has private ones.
+  bool with_readable_bases = false;
   /// Selects nothing. If it is set, metadata and times are those that this namespace should see.
   NamespaceId reader = {};
   ScopeOf<BlobId> among = ScopeOf<BlobId>::All();
@@ -69,7 +73,7 @@ class BlobStore {
   /// The blobs that a thin snapshot needs besides its own, the nearest first.
   Result<std::vector<Blob>> BasesOf(const BlobId& id) const;
   /// The blobs that Store() has returned since the last call. Does not block.
-  std::set<BlobId> TakeStored();
+  std::vector<Blob> TakeStored();
 
   /// Records that `node` has exactly the files that `list` returns. It is called after the rows
   /// were read, so that a file that arrives meanwhile does not count as missing.
@@ -77,6 +81,8 @@ class BlobStore {
 
   /// The URL of the first artifact that has this blob; empty if there is none.
   Result<std::string> NameOf(const BlobId& id) const;
+  /// Likewise, but only a URL from which the cluster has fetched it. An upload may claim any.
+  Result<std::string> SourceOf(const BlobId& id) const;
 
   /// Those of `digests` that are the sha256 of a stored blob.
   Result<std::set<std::string>> StoredAmong(const std::vector<std::string>& digests) const;
@@ -84,7 +90,7 @@ class BlobStore {
  private:
   Database& database_;
   std::mutex mutex_;  // guards stored_
-  std::set<BlobId> stored_;
+  std::vector<Blob> stored_;
 };
 
 }  // namespace sf::store

@@ -8,9 +8,15 @@
 #include "node/store/select.h"
 
 namespace sf::store {
-namespace {
 
-Result<std::optional<KnownImage>> ToKnown(const std::vector<Row>& rows) {
+Result<std::optional<KnownImage>> ImageSourceStore::FindUrl(const std::string& url) const {
+  const auto rows = TRY(database_.Query(
+      fmt::format(
+          "SELECT s.etag, s.last_modified, UNIX_TIMESTAMP(NOW(6)) - s.checked_at, s.route, {}"
+          " FROM image_sources s JOIN blobs b ON b.uuid = s.blob_uuid AND NOT b.stored"
+          " WHERE s.url_hash = SHA2(?, 256)",
+          ColumnsOf<Blob>("b")),
+      url));
   if (rows.empty()) return std::nullopt;
   const Row& row = rows.front();
   KnownImage known;
@@ -20,25 +26,6 @@ Result<std::optional<KnownImage>> ToKnown(const std::vector<Row>& rows) {
   TRY(ReadColumn(row, 3, known.route));
   known.blob = TRY(ReadRecord<Blob>(row, 4));
   return known;
-}
-
-}  // namespace
-
-Result<std::optional<KnownImage>> ImageSourceStore::FindUrl(const std::string& url) const {
-  return ToKnown(TRY(database_.Query(
-      fmt::format(
-          "SELECT s.etag, s.last_modified, UNIX_TIMESTAMP(NOW(6)) - s.checked_at, s.route, {}"
-          " FROM image_sources s JOIN blobs b ON b.uuid = s.blob_uuid AND NOT b.stored"
-          " WHERE s.url_hash = SHA2(?, 256)",
-          ColumnsOf<Blob>("b")),
-      url)));
-}
-
-Result<std::optional<KnownImage>> ImageSourceStore::FindDigest(const std::string& digest) const {
-  return ToKnown(TRY(database_.Query(
-      fmt::format("SELECT '', '', 0, '', {} FROM blobs b WHERE b.{} = ? AND NOT b.stored",
-                  ColumnsOf<Blob>("b"), digest.size() == 128 ? "sha512" : "sha256"),
-      digest)));
 }
 
 Result<std::vector<BlobLocation>> ImageSourceStore::Holders(const BlobId& blob) const {

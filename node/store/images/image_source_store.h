@@ -36,9 +36,8 @@ class ImageSourceStore {
  public:
   explicit ImageSourceStore(Database& database) : database_(database) {}
 
+  /// If `url` ends with a checksum, the answer is one that matched it.
   Result<std::optional<KnownImage>> FindUrl(const std::string& url) const;
-  /// `digest`: its SHA-256 or SHA-512.
-  Result<std::optional<KnownImage>> FindDigest(const std::string& digest) const;
   /// The nodes that have a file of the blob, if the digest of that file is known.
   Result<std::vector<BlobLocation>> Holders(const BlobId& blob) const;
 

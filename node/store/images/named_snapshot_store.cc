@@ -2,17 +2,20 @@
 #include "node/store/images/named_snapshot_store.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 
 #include "node/base/json_text.h"
+#include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/store/access/disk_quota.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_series.h"
 #include "node/store/images/snapshot_store.h"
+#include "node/store/images/uncleaned_disks.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 #include "node/types/error.h"
@@ -46,76 +49,60 @@ Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
   return {};
 }
 
-/// This key in the record of an instance is NamedSnapshot::has_last_ways_in.
-constexpr const char* kHasLastWaysIn = "has_last_ways_in";
-
-std::string RecordForRestore(Instance instance, bool has_last_ways_in = false) {
+std::string RecordForRestore(Instance instance) {
   for (Interface& nic : instance.interfaces) nic.metadata.clear();
-  json record = Encoded(instance);
-  if (has_last_ways_in) record[kHasLastWaysIn] = true;
-  return record.dump(-1, ' ', false, json::error_handler_t::replace);
+  return JsonText(Encoded(instance));
 }
 
-/// Returns the `last` interface that is `recorded`, or else the one that has taken its position.
-Interface HeirOf(const Interface& recorded, const std::vector<Interface>& all_recorded,
-                 const std::vector<Interface>& last) {
-  const auto is_same = [](const Interface& one, const Interface& other) {
-    return one.network == other.network && one.mac == other.mac;
-  };
-  auto heir = std::ranges::find_if(last, std::bind_front(is_same, recorded));
-  if (heir != last.end()) return *heir;
-  heir = std::ranges::find(last, recorded.order, &Interface::order);
-  if (heir == last.end() || std::ranges::any_of(all_recorded, std::bind_front(is_same, *heir)))
-    return {};
-  return *heir;
+/// A series goes on over the quota, but larger and larger snapshots must not fill the nodes.
+Result<void> CheckWithinTwiceTheQuota(Session& session, const Instance& instance,
+                                      const Limits& limits, std::int64_t bytes) {
+  constexpr auto kUnit = static_cast<std::int64_t>(kGigabyte);
+  // A series below 1 GB is not worth reading all files of the namespace.
+  if (!instance.snapshots || bytes < kUnit / instance.snapshots->keep) return {};
+  const NamespaceId& owner = instance.spec.name_space;
+  const auto quota_gb = TRY(DiskQuotaOf(session, owner)).Lowest();
+  if (!quota_gb || *quota_gb > INT64_MAX / kUnit) return {};
+  auto fits = CheckLimits(session, owner, limits, {{"disk", 0}}, bytes - *quota_gb * kUnit);
+  if (fits || fits.error().code != Code::kNoCapacity) return fits;
+  return Because(Reason::kQuotaExceeded,
+                 Fail(Code::kNoCapacity,
+                      "disk quota exceeded in namespace {}: with this snapshot, it would use more "
+                      "than twice its {} GB",
+                      owner, *quota_gb));
 }
 
-void CopyWaysIn(const Interface& ways, Interface& recorded) {
-  recorded.published = ways.published;
-  recorded.floating = ways.floating;
-  recorded.open_ports = ways.open_ports;
-  recorded.floating_from = ways.floating_from;
+struct FileOfSnapshot {
+  Blob blob;
+  std::vector<std::string> holders;
+};
+
+void ListFields(FileOfSnapshot& file, auto field) {
+  field("", file.blob);
+  field("", file.holders,
+        "(SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations WHERE blob_uuid = b.uuid)");
 }
 
-/// Lets `edit` change the instance that each snapshot has recorded.
-Result<void> EditRecords(Session& session, const InstanceId& lineage,
-                         const std::function<void(Instance&, bool& has_last_ways_in)>& edit) {
-  for (const Row& row : TRY(session.Query(
-           "SELECT artifact_uuid, instance_record FROM named_snapshots WHERE lineage = ?",
-           lineage))) {
-    const json record = json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false);
-    auto recorded = Decoded<Instance>(record, "the instance of a snapshot");
-    if (!recorded) continue;  // A damaged snapshot must not keep its instance from being deleted.
-    bool has_last_ways_in = record.contains(kHasLastWaysIn);
-    edit(*recorded, has_last_ways_in);
-    const std::string text = RecordForRestore(*std::move(recorded), has_last_ways_in);
-    if (text == row.Text(1)) continue;
-    TRY(session.Execute("UPDATE named_snapshots SET instance_record = ? WHERE artifact_uuid = ?",
-                        text, row.Text(0)));
-  }
-  return {};
-}
-
-using BlobsByUuid = std::map<std::string, Blob>;
+using FilesByUuid = std::map<std::string, FileOfSnapshot>;
 
 /// Returns the blobs of the snapshots, with their bases.
-Result<BlobsByUuid> SelectBlobsOf(Session& session, const Where& where) {
-  BlobsByUuid blobs;
+Result<FilesByUuid> SelectFilesOf(Session& session, const Where& where) {
+  FilesByUuid files;
   const auto add = [&](std::string_view join) -> Result<void> {
     const std::string from =
         fmt::format("{} JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN {} WHERE {}",
                     kLiveSnapshots, join, where.sql);
-    for (const Blob& blob : TRY(SelectRecords<Blob>(session, "b", from, where.values)))
-      blobs.emplace(blob.uuid.value, blob);
+    for (const auto& file : TRY(SelectRecords<FileOfSnapshot>(session, "b", from, where.values)))
+      files.emplace(file.blob.uuid.value, file);
     return {};
   };
   TRY(add("blobs b ON b.uuid = v.blob_uuid"));
-  if (std::ranges::any_of(blobs, [](const auto& one) { return one.second.is_difference; }))
+  if (std::ranges::any_of(files, [](const auto& one) { return one.second.blob.is_difference; }))
     TRY(add("blob_bases u ON u.blob_uuid = v.blob_uuid JOIN blobs b ON b.uuid = u.base_uuid"));
-  return blobs;
+  return files;
 }
 
-Result<NamedSnapshot> ToNamedSnapshot(const Row& row, const BlobsByUuid& blobs) {
+Result<NamedSnapshot> ToNamedSnapshot(const Row& row, const FilesByUuid& files) {
   NamedSnapshot snapshot;
   snapshot.artifact = ArtifactId(row.Text(0));
   snapshot.name = row.Text(1);
@@ -124,22 +111,25 @@ Result<NamedSnapshot> ToNamedSnapshot(const Row& row, const BlobsByUuid& blobs) 
   snapshot.created_at = row.Real(4);
   const json record = json::parse(row.Text(5), nullptr, /*allow_exceptions=*/false);
   TRY(DecodeInto(record, snapshot.instance, "the instance of a snapshot"));
-  snapshot.has_last_ways_in = record.contains(kHasLastWaysIn);
   const json parts = json::parse(row.Text(6), nullptr, /*allow_exceptions=*/false);
+  const auto take = [&snapshot](const FileOfSnapshot& file) -> const Blob& {
+    for (const std::string& node : file.holders) snapshot.holders[file.blob.uuid].emplace(node);
+    return file.blob;
+  };
   for (const auto& part : parts.items()) {
-    const auto blob = blobs.find(TextAt(parts, part.key().c_str()));
-    if (blob == blobs.end()) continue;
-    snapshot.parts[part.key()] = blob->second;
-    const auto base = blobs.find(blob->second.depends_on.value);
-    if (base != blobs.end()) snapshot.bases[part.key()] = base->second;
+    const auto file = files.find(TextAt(parts, part.key().c_str()));
+    if (file == files.end()) continue;
+    snapshot.parts[part.key()] = take(file->second);
+    const auto base = files.find(file->second.blob.depends_on.value);
+    if (base != files.end()) snapshot.bases[part.key()] = take(base->second);
   }
   snapshot.copied_bytes = row.Integer(7);
   snapshot.total_bytes = row.Integer(8);
   snapshot.transfer_bytes = row.Integer(9);
   snapshot.transfer_total_bytes = row.Integer(10);
   snapshot.position = row.Integer(11);
-  snapshot.is_scheduled = !row.Text(12).empty();
   snapshot.series = FromName<Series>(row.Text(13)).value_or(Series::kNone);
+  if (!snapshot.is_in_series() && !row.Text(12).empty()) snapshot.series = Series::kLeft;
   return snapshot;
 }
 
@@ -150,6 +140,8 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
                                          const std::string& origin, Series series) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockForSnapshot(session, instance));
+    if (series != Series::kCounted || !TRY(HasSeries(session, instance)))
+      TRY(CheckHasQuotaLeft(session, instance.spec.name_space));
     TRY(ClaimSnapshotName(session, instance, name));
     Snapshot part;
     part.instance = instance.uuid;
@@ -172,10 +164,11 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
         "SELECT MAX(position) FROM named_snapshots WHERE lineage = ?", LineageOf(instance)));
     TRY(session.Execute(
         "INSERT INTO named_snapshots (artifact_uuid, lineage, name, instance_record, parts,"
-        " position, scheduled_for, series) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+        " position, scheduled_for, series, instance_name, instance_uuid)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         part.artifact, LineageOf(instance), name, RecordForRestore(instance), parts.dump(),
         last.at(0).Integer(0) + 1, series == Series::kNone ? InstanceId() : instance.uuid,
-        ToString(series)));
+        ToString(series), instance.spec.name, instance.uuid));
     return events_.Add(
         session,
         {Action::kSnapshotRequested, instance.uuid, {{"snapshot", name}, {"devices", devices}}});
@@ -183,7 +176,7 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
 }
 
 Result<std::vector<NamedSnapshot>> NamedSnapshotStore::List(const Instance& instance) const {
-  return Select({.lineage = LineageOf(instance)});
+  return Select({.lineages = {LineageOf(instance)}});
 }
 
 Result<std::vector<NamedSnapshot>> NamedSnapshotStore::Select(
@@ -192,23 +185,39 @@ Result<std::vector<NamedSnapshot>> NamedSnapshotStore::Select(
       [&](Session& session) { return SelectNamedSnapshots(session, filter); });
 }
 
-// It writes the rows, because a replicated database does not replicate locks.
-Result<void> NamedSnapshotStore::LockLineage(const NamedSnapshot& snapshot) {
-  TRY(database_.Execute(
-      fmt::format("UPDATE {} SET a.version = a.version + 1 WHERE n.lineage = ?", kLiveSnapshots),
-      LineageOf(snapshot.instance)));
+Result<void> NamedSnapshotStore::Lock(const NamedSnapshot& snapshot) {
+  TRY(LockRow(database_, kArtifactRows, snapshot.artifact));
   const auto rows = TRY(
       database_.Query("SELECT 1 FROM artifacts WHERE uuid = ? AND live = 1", snapshot.artifact));
   if (rows.empty()) return Fail(Code::kNotFound, "snapshot {} not found", snapshot.name);
   return {};
 }
 
-Result<void> NamedSnapshotStore::ForgetLastWaysIn(const NamedSnapshot& snapshot) {
-  return database_.Transaction<void>([&](Session& session) {
-    return EditRecords(
-        session, LineageOf(snapshot.instance),
-        [](Instance& /*recorded*/, bool& has_last_ways_in) { has_last_ways_in = false; });
-  });
+Result<std::vector<InstanceId>> NamedSnapshotStore::LineagesOf(
+    const std::optional<NamespaceId>& owner, const std::string& ref) const {
+  Where where;
+  // Release 0.7.0 has left these columns empty.
+  where.And(fmt::format("n.{} IN (?, '')", IsUuid(ref) ? "instance_uuid" : "instance_name"),
+            std::optional(ref));
+  where.And("LOCATE(?, n.instance_record) > 0", std::optional(JsonText(ref)));
+  where.And("a.namespace = ?", owner);
+  const std::string sql =
+      fmt::format("SELECT DISTINCT n.lineage FROM {} WHERE {}", kLiveSnapshots, where.sql);
+  std::vector<InstanceId> lineages;
+  if (IsUuid(ref)) lineages.emplace_back(ref);
+  for (const Row& row : TRY(database_.OnOneConnection<std::vector<Row>>(
+           [&](Session& session) { return session.QueryBound(sql, where.values); })))
+    lineages.emplace_back(row.Text(0));
+  return lineages;
+}
+
+Result<ReplicaGoal> NamedSnapshotStore::ReadGoal() const {
+  return database_.OnOneConnection<ReplicaGoal>(
+      [this](Session& session) { return ReadReplicaGoal(session, copies_); });
+}
+
+Result<void> NamedSnapshotStore::NoteReplica(const BlobId& blob) {
+  return TrimSeriesWith(database_, events_, blob, copies_);
 }
 
 Result<void> NamedSnapshotStore::RecordTransfer(const BlobId& part, std::int64_t bytes,
@@ -223,16 +232,13 @@ Result<void> NamedSnapshotStore::RecordTransfer(const BlobId& part, std::int64_t
   return {};
 }
 
-Result<void> NamedSnapshotStore::CheckFits(const Instance& instance, std::int64_t bytes,
-                                           const std::vector<BlobId>& bases) const {
+Result<void> NamedSnapshotStore::CheckFits(const Instance& instance, std::int64_t bytes) const {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Limits limits = TRY(LockNamespace(session, instance.spec.name_space));
-    if (!limits.contains("disk")) return {};
-    const auto all = TRY(SelectNamedSnapshots(session, {.lineage = LineageOf(instance)}));
-    std::int64_t freed = 0;
-    if (instance.snapshots && !all.empty() && all.back().is_scheduled)
-      freed = BytesFreedBy(DisplacedFrom(all, instance.snapshots->keep), all, bases);
-    return CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}}, bytes - freed);
+    const auto all = TRY(SelectNamedSnapshots(session, {.lineages = {LineageOf(instance)}}));
+    if (SizeOfSeries(all) > 0 && all.back().series == Series::kCounted)
+      return CheckWithinTwiceTheQuota(session, instance, limits, bytes);
+    return CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}}, bytes);
   });
 }
 
@@ -240,10 +246,14 @@ Result<std::int64_t> NamedSnapshotStore::Delete(const NamedSnapshot& snapshot,
                                                 const InstanceId& instance) {
   return database_.Transaction<std::int64_t>([&](Session& session) -> Result<std::int64_t> {
     TRY(DeleteNamedSnapshot(session, events_, snapshot, instance));
-    std::vector<BlobId> kept;
-    for (const auto& [blob, size] : TRY(CountedFiles(session, snapshot.instance.spec.name_space)))
-      kept.push_back(blob);
-    return BytesFreedBy({snapshot}, {}, kept);
+    std::int64_t freed = 0;
+    for (const auto* const files : {&snapshot.parts, &snapshot.bases}) {
+      for (const auto& [device, blob] : *files) {
+        if (!TRY(CountsForQuota(session, snapshot.instance.spec.name_space, blob.uuid)))
+          freed += blob.size;
+      }
+    }
+    return freed;
   });
 }
 
@@ -256,11 +266,12 @@ Result<void> NamedSnapshotStore::Publish(const Instance& instance, const Artifac
         "DELETE FROM snapshots WHERE instance_uuid = ? AND is_named AND NOT keeps_disks"
         " AND (artifact_uuid = ? OR state = 'error')",
         instance.uuid, artifact));
+    // Only the first disk is ever shared, also if the owner has shared the artifact meanwhile.
     const auto changed = TRY(session.Execute(
         "UPDATE artifacts SET state = 'created', error_message = '', last_index = ?,"
-        " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
+        " shared_from = ?, version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
         " WHERE uuid = ? AND live = 1 AND last_index = 0",
-        parts.size(), artifact));
+        parts.size(), parts.size(), artifact));
     if (changed == 0) return {};
     for (std::size_t i = 0; i < parts.size(); ++i) {
       TRY(
@@ -268,8 +279,10 @@ Result<void> NamedSnapshotStore::Publish(const Instance& instance, const Artifac
                           " VALUES (?, ?, ?)",
                           artifact, i + 1, parts[i]));
     }
-    TRY(AdvanceSeries(session, events_, instance, artifact));
-    TRY(CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}}));  // They count now.
+    TRY(CheckSharesNoUserData(session, artifact, ArtifactChange::kNewVersion));
+    TRY(AdvanceSeries(session, events_, instance, artifact, copies_, [&] {
+      return CheckLimits(session, instance.spec.name_space, limits, {{"disk", 0}});
+    }));
     return events_.Add(session, event);
   });
 }
@@ -279,7 +292,7 @@ Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
                                                         const NamedSnapshotFilter& filter) {
   Where where;
   where.And("a.namespace = ?", filter.name_space);
-  where.And("n.lineage = ?", filter.lineage);
+  where.AndIn("n.lineage", filter.lineages);
   where.And("a.uuid = ?", filter.artifact);
   const std::string sql = fmt::format(
       "SELECT a.uuid, n.name, a.state, a.error_message, a.created_at,"
@@ -288,12 +301,12 @@ Result<std::vector<NamedSnapshot>> SelectNamedSnapshots(Session& session,
       " (SELECT MAX(total_bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
       " n.transfer_bytes, n.transfer_total_bytes, n.position, n.scheduled_for, n.series"
       " FROM {} WHERE {} ORDER BY {}a.created_at",
-      kLiveSnapshots, where.sql, filter.lineage ? "n.position, " : "");
+      kLiveSnapshots, where.sql, filter.lineages.is_all() ? "" : "n.position, ");
   const auto rows = TRY(session.QueryBound(sql, where.values));
   std::vector<NamedSnapshot> snapshots;
   if (rows.empty()) return snapshots;
-  const BlobsByUuid blobs = TRY(SelectBlobsOf(session, where));
-  for (const Row& row : rows) snapshots.push_back(TRY(ToNamedSnapshot(row, blobs)));
+  const FilesByUuid files = TRY(SelectFilesOf(session, where));
+  for (const Row& row : rows) snapshots.push_back(TRY(ToNamedSnapshot(row, files)));
   return snapshots;
 }
 
@@ -315,25 +328,6 @@ Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact
               "the versions of artifact {} are the disks of the snapshot {}; it can only be "
               "deleted as a whole",
               artifact, rows[0].Text(0));
-}
-
-Result<void> NoteEndInSnapshots(Session& session, const InstanceId& instance) {
-  for (Instance& last : TRY(SelectInstances(session, {.uuid = instance}))) {
-    std::erase_if(last.interfaces, [](const Interface& nic) { return nic.state == "deleted"; });
-    if (last.snapshots) last.snapshots->due_at = 0;  // It begins anew if the instance returns.
-    bool has_snapshots = false;
-    TRY(EditRecords(session, LineageOf(last), [&](Instance& recorded, bool& has_last_ways_in) {
-      has_snapshots = true;
-      recorded.snapshots = last.snapshots;
-      // An instance that is replaced has already passed its interfaces on.
-      if (last.interfaces.empty()) return;
-      for (Interface& nic : recorded.interfaces)
-        CopyWaysIn(HeirOf(nic, recorded.interfaces, last.interfaces), nic);
-      has_last_ways_in = true;
-    }));
-    if (has_snapshots) TRY(KeepLastOfSeries(session, last));
-  }
-  return {};
 }
 
 }  // namespace sf::store

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "node/model/scope.h"
 #include "node/model/snapshot.h"
 #include "node/store/event_store.h"
 #include "node/store/sql/database.h"
@@ -14,7 +15,7 @@ namespace sf::store {
 /// Unset fields match all.
 struct NamedSnapshotFilter {
   std::optional<NamespaceId> name_space = {};
-  std::optional<InstanceId> lineage = {};
+  ScopeOf<InstanceId> lineages = ScopeOf<InstanceId>::All();
   std::optional<ArtifactId> artifact = {};
 };
 
@@ -24,8 +25,9 @@ struct NamedSnapshotFilter {
 /// Thread: HTTP or worker (blocks).
 class NamedSnapshotStore {
  public:
-  NamedSnapshotStore(Database& database, EventStore& events)
-      : database_(database), events_(events) {}
+  /// `copies` is the option BLOB_COPIES.
+  NamedSnapshotStore(Database& database, EventStore& events, std::size_t copies)
+      : database_(database), events_(events), copies_(copies) {}
 
   /// Also deletes the failed snapshots of the instance. `origin` describes it in the list of
   /// images. kConflict if the name is taken, or if another snapshot is under way. With a
@@ -37,21 +39,23 @@ class NamedSnapshotStore {
   /// Returns those of `instance` and of all instances before and after it, the oldest first.
   Result<std::vector<NamedSnapshot>> List(const Instance& instance) const;
   Result<std::vector<NamedSnapshot>> Select(const NamedSnapshotFilter& filter) const;
+  /// Returns the lineages whose snapshots may be of an instance with the name or UUID `ref`.
+  Result<std::vector<InstanceId>> LineagesOf(const std::optional<NamespaceId>& owner,
+                                             const std::string& ref) const;
+  Result<ReplicaGoal> ReadGoal() const;
 
-  /// Within Store::Together(), keeps others from restoring any snapshot of the same instance.
-  /// kNotFound if this one was deleted meanwhile.
-  Result<void> LockLineage(const NamedSnapshot& snapshot);
-
-  /// Call it when the instance of `snapshot` returns, because its ports may then change again.
-  Result<void> ForgetLastWaysIn(const NamedSnapshot& snapshot);
+  /// Within Store::Together(), keeps others from deleting it. kNotFound if they have done so.
+  Result<void> Lock(const NamedSnapshot& snapshot);
 
   /// Records how much of `part` a node has fetched. Ignores other blobs.
   Result<void> RecordTransfer(const BlobId& part, std::int64_t bytes, std::int64_t total_bytes);
 
-  /// kNoCapacity if the quota has no room for `bytes` more, once the snapshot that is under way has
-  /// displaced older ones. It will add to `bases`.
-  Result<void> CheckFits(const Instance& instance, std::int64_t bytes,
-                         const std::vector<BlobId>& bases) const;
+  /// Call when `blob` has got another replica, which may let its snapshot displace an older one.
+  Result<void> NoteReplica(const BlobId& blob);
+
+  /// kNoCapacity if the quota has no room for the `bytes` of the snapshot that is under way, or for
+  /// one that continues a series, if twice the quota has none.
+  Result<void> CheckFits(const Instance& instance, std::int64_t bytes) const;
 
   /// Returns the bytes that no longer count against the quota.
   Result<std::int64_t> Delete(const NamedSnapshot& snapshot, const InstanceId& instance);
@@ -65,6 +69,7 @@ class NamedSnapshotStore {
  private:
   Database& database_;
   EventStore& events_;
+  const std::size_t copies_;
 };
 
 /// Returns the oldest first.
@@ -79,10 +84,5 @@ Result<void> DeleteNamedSnapshot(Session& session, EventStore& events,
 
 /// Returns kConflict for a named snapshot, which must not lose a version.
 Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);
-
-/// Call before `instance` is deleted. Its snapshots get its last ports and floating addresses, so
-/// that a restore opens nothing that was closed since they were taken. They also get its last
-/// schedule, and the last scheduled one leaves the series.
-Result<void> NoteEndInSnapshots(Session& session, const InstanceId& instance);
 
 }  // namespace sf::store

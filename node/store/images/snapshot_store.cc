@@ -4,12 +4,14 @@
 #include <algorithm>
 
 #include "node/base/uuid.h"
+#include "node/store/access/disk_quota.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_series.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
@@ -31,32 +33,40 @@ Result<std::vector<Snapshot>> SelectSnapshots(auto& source, const InstanceId& in
       {instance.value});
 }
 
-/// The size of a snapshot is not known yet. Files count in whole GB, so a namespace at its limit
-/// may still have space for it, unless its instances alone reach that limit.
+}  // namespace
+
+// Files count in whole GB, so a namespace at its limit may still have space for the snapshot,
+// unless its instances alone reach that limit.
 Result<void> CheckHasQuotaLeft(Session& session, const NamespaceId& name) {
-  const auto rows = TRY(session.Query(
-      fmt::format(
-          "SELECT most, (SELECT SUM(i.disk_gb) FROM instances i WHERE i.namespace = ? AND {})"
-          " FROM namespace_limits WHERE namespace = ? AND resource = 'disk'",
-          kTakesRoom),
-      name, name));
-  if (rows.empty()) return {};
-  const std::int64_t limit = rows[0].Integer(0);
-  const bool is_full = rows[0].Integer(1) >= limit;
-  auto fits = CheckLimits(session, name, {{"disk", limit}}, {{"disk", is_full ? 1 : 0}});
+  const DiskQuota quota = TRY(DiskQuotaOf(session, name));
+  const auto lowest = quota.Lowest();
+  if (!lowest) return {};
+  const auto disks = TRY(session.Query(
+      fmt::format("SELECT SUM(i.disk_gb) FROM instances i WHERE i.namespace = ? AND {}",
+                  kTakesRoom),
+      name));
+  const bool is_full = disks.at(0).Integer(0) >= *lowest;
+  const Limits limits = quota.limit ? Limits{{"disk", *quota.limit}} : Limits();
+  auto fits = CheckLimits(session, name, limits, {{"disk", is_full ? 1 : 0}});
   if (!fits && is_full && fits.error().code == Code::kNoCapacity)
     fits.error().message += "; a snapshot counts as 1 GB until its size is known";
   return fits;
 }
 
-}  // namespace
-
 Result<void> LockForSnapshot(Session& session, const Instance& instance) {
   // The instance's row is the lock of its snapshots.
-  const auto rows =
-      TRY(session.Query("SELECT state FROM instances WHERE uuid = ? FOR UPDATE", instance.uuid));
+  TRY(LockRow(session, kInstanceRows, instance.uuid));
+  const auto rows = TRY(
+      session.Query("SELECT state, JSON_UNQUOTE(JSON_EXTRACT(restart, '$.state')) IN ('copying', "
+                    "'stopping', 'finishing', 'reverting') FROM instances WHERE uuid = ?",
+                    instance.uuid));
   if (rows.empty() || rows[0].Text(0) != "created") {
     return Fail(Code::kNotReady, "instance {} is not in the state created", instance.uuid);
+  }
+  // A snapshot would remove the checkpoint of a move, or lose its guest.
+  if (rows[0].Integer(1) != 0) {
+    return Because(Reason::kLocked, Fail(Code::kConflict, "instance {} is being resized or moved",
+                                         instance.spec.name));
   }
   const auto busy = TRY(session.Query(
       fmt::format("SELECT 1 FROM snapshots s WHERE s.instance_uuid = ? AND {} LIMIT 1", kUnderWay),
@@ -68,16 +78,16 @@ Result<void> LockForSnapshot(Session& session, const Instance& instance) {
   }
   // If it fails after the end of the instance, the disks go to lost-found.
   TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
-  return CheckHasQuotaLeft(session, instance.spec.name_space);
+  return {};
 }
 
 Result<void> InsertSnapshot(Session& session, const Snapshot& snapshot, const NodeId& node) {
   TRY(session.Execute(
       "INSERT INTO snapshots (blob_uuid, artifact_uuid, instance_uuid, node, device, thin,"
-      " is_named, state, error_message, created_at) VALUES (?, ?, ?, ?, ?, ?, ?, 'initial', '',"
-      " UNIX_TIMESTAMP(NOW(6)))",
+      " is_named, image_namespace, image_name, state, error_message, created_at)"
+      " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 'initial', '', UNIX_TIMESTAMP(NOW(6)))",
       snapshot.blob, snapshot.artifact, snapshot.instance, node, snapshot.device, snapshot.thin,
-      snapshot.is_named));
+      snapshot.is_named, snapshot.image_namespace, snapshot.image_name));
   return {};
 }
 
@@ -87,6 +97,7 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
   using Snapshots = std::vector<Snapshot>;
   return database_.Transaction<Snapshots>([&](Session& session) -> Result<Snapshots> {
     TRY(LockForSnapshot(session, instance));
+    TRY(CheckHasQuotaLeft(session, instance.spec.name_space));
     Snapshots made;
     for (const std::string& device : devices) {
       Snapshot snapshot;
@@ -104,6 +115,24 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
   });
 }
 
+Result<Snapshot> SnapshotStore::RequestSave(const Instance& instance, Snapshot save) {
+  save.blob = BlobId(MakeUuid());
+  save.instance = instance.uuid;
+  TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockForSnapshot(session, instance));
+    TRY(CheckHasQuotaLeft(session, instance.spec.name_space));
+    TRY(InsertSnapshot(session, save, instance.node));
+    const std::vector<std::string> devices = {save.device};
+    return events_.Add(session,
+                       {Action::kSnapshotRequested, instance.uuid, {{"devices", devices}}});
+  }));
+  return save;
+}
+
+Result<std::vector<Snapshot>> SnapshotStore::SavesOf(const InstanceId& instance) const {
+  return SelectSnapshots(database_, instance, "s.image_name <> '' ORDER BY s.created_at");
+}
+
 Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool with_named) const {
   using Snapshots = std::vector<Snapshot>;
   return database_.OnOneConnection<Snapshots>([&](Session& session) -> Result<Snapshots> {
@@ -118,7 +147,7 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
             "(SELECT v.blob_uuid, v.artifact_uuid, ? AS instance_uuid, 'created' AS state,"
             " SUBSTRING_INDEX(a.source_url, '/', -1) AS device, IF({}, '{}', '') AS error_message,"
             " b.size AS bytes, b.size AS total_bytes, b.fetched_at AS created_at,"
-            " FALSE AS is_named,"
+            " FALSE AS is_named, '' AS image_namespace, '' AS image_name,"
             " EXISTS (SELECT 1 FROM blob_bases t WHERE t.blob_uuid = b.uuid) AS thin"
             " FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
             " JOIN blobs b ON b.uuid = v.blob_uuid"
@@ -129,7 +158,9 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
     for (const Snapshot& row : unfinished) {
       if (!std::ranges::contains(snapshots, row.blob, &Snapshot::blob)) snapshots.push_back(row);
     }
-    if (!with_named) std::erase_if(snapshots, [](const Snapshot& one) { return one.is_named; });
+    if (!with_named)
+      std::erase_if(snapshots,
+                    [](const Snapshot& one) { return one.is_named || one.saves_image(); });
     std::ranges::stable_sort(snapshots, {}, &Snapshot::created_at);
     return snapshots;
   });
@@ -156,21 +187,27 @@ Result<void> SnapshotStore::RecordProgress(const InstanceId& instance, std::int6
   return {};
 }
 
-Result<void> SnapshotStore::Done(const BlobId& blob, const NewEvent& event) {
+Result<void> SnapshotStore::Done(const Snapshot& snapshot, const NewEvent& event) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(session.Execute("DELETE FROM snapshots WHERE blob_uuid = ?", blob));
+    TRY(session.Execute("DELETE FROM snapshots WHERE blob_uuid = ?", snapshot.blob));
+    // Earlier failures go, too, so that a rebuild does not take one for the last snapshot.
+    if (snapshot.saves_image()) {
+      TRY(
+          session.Execute("DELETE FROM snapshots WHERE instance_uuid = ? AND device = ?"
+                          " AND image_name <> '' AND state = 'error' AND NOT keeps_disks",
+                          snapshot.instance, snapshot.device));
+    }
     return events_.Add(session, event);
   });
 }
 
 Result<void> SnapshotStore::Fail(const InstanceId& instance, const std::string& message) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const bool has_ended =
-        TRY(session.Query(
-                "SELECT 1 FROM instances WHERE uuid = ? AND state NOT IN ('delete-wait', 'deleted')"
-                " FOR UPDATE",
-                instance))
-            .empty();
+    TRY(LockRow(session, kInstanceRows, instance));
+    const bool has_ended = TRY(session.Query("SELECT 1 FROM instances WHERE uuid = ? AND state NOT "
+                                             "IN ('delete-wait', 'deleted')",
+                                             instance))
+                               .empty();
     // Snapshots that became versions before a crash have not failed.
     TRY(
         session.Execute("DELETE s FROM snapshots s JOIN artifact_versions v"

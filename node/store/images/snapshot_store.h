@@ -31,8 +31,14 @@ class SnapshotStore {
   Result<std::vector<Snapshot>> Request(const Instance& instance,
                                         const std::vector<std::string>& devices, bool thin = false);
 
+  /// Requests `save`, which names a device and an image. Returns it with its blob. kConflict as
+  /// above.
+  Result<Snapshot> RequestSave(const Instance& instance, Snapshot save);
+  /// Those that are unfinished or have failed, oldest first.
+  Result<std::vector<Snapshot>> SavesOf(const InstanceId& instance) const;
+
   /// All snapshots of an instance, oldest first: the versions that still exist, and those that are
-  /// unfinished or have failed. `with_named` adds such parts of named snapshots.
+  /// unfinished or have failed. `with_named` adds such parts of named snapshots, and such saves.
   Result<std::vector<Snapshot>> List(const Instance& instance, bool with_named = false) const;
 
   /// Those in state initial or creating.
@@ -43,7 +49,7 @@ class SnapshotStore {
   Result<void> RecordProgress(const InstanceId& instance, std::int64_t bytes,
                               std::int64_t total_bytes);
   /// Call when the snapshot is a version. Adds `event`, which is about the instance.
-  Result<void> Done(const BlobId& blob, const NewEvent& event);
+  Result<void> Done(const Snapshot& snapshot, const NewEvent& event);
   /// -> error, for all of the instance that are in progress and not yet versions.
   Result<void> Fail(const InstanceId& instance, const std::string& message);
 
@@ -63,6 +69,8 @@ class SnapshotStore {
 
 /// Begins a request for snapshots. kConflict while others of the instance are under way.
 Result<void> LockForSnapshot(Session& session, const Instance& instance);
+/// kNoCapacity if the namespace has no disk quota left for a snapshot of unknown size.
+Result<void> CheckHasQuotaLeft(Session& session, const NamespaceId& name);
 /// Makes `snapshot` a task of `node`.
 Result<void> InsertSnapshot(Session& session, const Snapshot& snapshot, const NodeId& node);
 

@@ -12,12 +12,10 @@ Result<Upload> UploadStore::Create(const NamespaceId& name_space, const NodeId& 
   const UploadId id(MakeUuid());
   TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
     // Locked, so that concurrent calls cannot exceed the limit.
-    const auto space =
-        TRY(session.Query("SELECT (SELECT COUNT(*) FROM uploads u WHERE u.namespace = n.name)"
-                          " FROM namespaces n WHERE n.name = ? AND n.state = 'created' FOR UPDATE",
-                          name_space));
-    if (space.empty()) return Fail(Code::kNotFound, "namespace {} not found", name_space);
-    if (space[0].Integer(0) >= most) {
+    TRY(LockNamespace(session, name_space));
+    const auto count =
+        TRY(session.Query("SELECT COUNT(*) FROM uploads WHERE namespace = ?", name_space));
+    if (count.at(0).Integer(0) >= most) {
       return Fail(Code::kNoCapacity,
                   "namespace {} has reached the limit of {} uploads in progress: delete an "
                   "abandoned one (GET /upload lists them, DELETE /upload/UUID deletes one)",

@@ -9,6 +9,7 @@
 #include "node/base/uuid.h"
 #include "node/store/event_store.h"
 #include "node/store/key_ranges.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 
@@ -72,8 +73,9 @@ Result<void> ForgetOldest(Session& session, const InstanceId& instance) {
 /// Returns the instance's namespace. Its row is the lock of its operations, so a deleted instance
 /// gets no new ones.
 Result<NamespaceId> LockReadyInstance(Session& session, const InstanceId& instance) {
+  TRY(LockRow(session, kInstanceRows, instance));
   const auto rows = TRY(session.Query(
-      "SELECT state, agent_state, namespace FROM instances WHERE uuid = ? FOR UPDATE", instance));
+      "SELECT state, agent_state, namespace FROM instances WHERE uuid = ?", instance));
   if (rows.empty()) return Fail(Code::kNotFound, "instance {} not found", instance);
   if (rows[0].Text(0) != "created" || !rows[0].Text(1).starts_with(kAgentReady)) {
     return Fail(Code::kInvalid, "instance {} is {}, and its agent {}", instance, rows[0].Text(0),
@@ -113,7 +115,8 @@ Result<void> KeepInlineFile(Session& session, const AgentOperation& operation,
 
 Result<void> KeepBlob(Session& session, const AgentOperationId& id, const BlobId& blob) {
   // The lock prevents its removal until the reference to it is committed.
-  const auto rows = TRY(session.Query("SELECT size FROM blobs WHERE uuid = ? FOR UPDATE", blob));
+  TRY(LockRow(session, kBlobRows, blob));
+  const auto rows = TRY(session.Query("SELECT size FROM blobs WHERE uuid = ?", blob));
   if (rows.empty()) return Fail(Code::kNotFound, "blob {} not found", blob);
   TRY(session.Execute(
       "INSERT IGNORE INTO agent_operation_blobs (operation_uuid, blob_uuid, namespace, bytes)"

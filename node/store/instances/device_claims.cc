@@ -9,6 +9,7 @@
 
 #include "node/store/access/namespace_limits.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/row_lock.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -16,7 +17,9 @@ namespace sf::store {
 Result<std::vector<DeviceHolder>> SelectDeviceHolders(Session& session) {
   std::vector<DeviceHolder> holders;
   for (const Row& row : TRY(session.Query(fmt::format(
-           "SELECT i.uuid, i.node, i.devices FROM instances i WHERE i.devices IS NOT NULL AND {}",
+           "SELECT i.uuid, i.node, i.devices FROM instances i WHERE i.devices IS NOT NULL AND {}"
+           " UNION ALL SELECT instance_uuid, node, devices FROM reservations"
+           " WHERE devices IS NOT NULL",
            kTakesRoom)))) {
     holders.push_back({InstanceId(row.Text(0)), NodeId(row.Text(1)), {}});
     TRY(FromText(row.Text(2), holders.back().devices));
@@ -40,13 +43,12 @@ Result<void> CheckMayHaveDevices(const NamespaceId& name_space, const Limits& li
   return WithShortage(Shortage::kPermanent, std::move(refusal));
 }
 
-Result<void> ClaimDevices(Session& session, Instance& made, bool locks) {
+Result<void> ClaimDevices(Session& session, Instance& made) {
   const HeldDevices preferred = std::exchange(made.devices, {});
   made.memory_surcharge_mb = 0;
   if (made.spec.devices.empty()) return {};
-  const auto node = TRY(session.Query(
-      fmt::format("SELECT hardware FROM nodes WHERE name = ?{}", locks ? " FOR UPDATE" : ""),
-      made.node));
+  TRY(LockRow(session, kNodeRows, made.node));
+  const auto node = TRY(session.Query("SELECT hardware FROM nodes WHERE name = ?", made.node));
   Hardware hardware;
   if (!node.empty()) TRY(FromText(node[0].Text(0), hardware));
 

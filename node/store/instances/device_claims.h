@@ -20,7 +20,7 @@ Result<void> CheckMayHaveDevices(const NamespaceId& name_space, const Limits& li
 /// Chooses the devices of `made` among the free ones of its node, and sets the surcharge for its
 /// memory. The node's row is locked from then on, so nobody else can choose the same ones. Returns
 /// kNoCapacity with the reason kDeviceBusy if they are taken.
-Result<void> ClaimDevices(Session& session, Instance& made, bool locks);
+Result<void> ClaimDevices(Session& session, Instance& made);
 
 /// Checks the devices that `made` has got against the limit of its namespace. The reason is
 /// kDeviceBusy if they will fit when other instances of the namespace have ended.

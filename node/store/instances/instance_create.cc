@@ -9,14 +9,19 @@
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
+#include "node/store/insert.h"
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_names.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
-#include "node/store/instances/snapshot_schedules.h"
+#include "node/store/instances/lab_deadlines.h"
+#include "node/store/instances/lineage_store.h"
+#include "node/store/instances/restart_store.h"
 #include "node/store/instances/stop_times.h"
+#include "node/store/instances/undo_offers.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/store/row_lock.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
 #include "node/types/error.h"
@@ -43,29 +48,49 @@ Result<std::optional<int>> FirstFreePort(Session& session, const NodeId& node, i
   return std::optional(static_cast<int>(rows[0].Integer(0)));
 }
 
-std::unexpected<Error> NoFreePort(const NodeId& node, const PortRange& ports) {
+std::unexpected<Error> NoFreePort(const NodeId& node, const ConsolePorts& ports) {
   return Fail(Code::kNoCapacity, "node {} has no free port between {} and {}", node, ports.first,
               ports.last);
 }
 
 Result<void> InsertInstance(Session& session, const Instance& made, const Repeatable& repeatable) {
-  TRY(session.Execute(
-      "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
-      " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
-      " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
-      " disks_from, login_user, host_keys, login_from_agent, power_wanted, stop_at,"
-      " releases_capacity, first_created_at, created_by, member_needs_agent,"
-      " snapshot_schedule, created_at, updated_at)"
-      " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
-      made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
-      made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
-      RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
-      made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
-      made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
-      made.login.from_agent, made.power_wanted, made.stop_at, made.releases_capacity,
-      made.creation.at, made.creation.by, made.member.needs_agent, ScheduleText(made.snapshots)));
+  if (made.spec.tpm_template) TRY(CheckAllUpgraded(session));
+  TRY(Insert("instances")
+          .Set("uuid", made.uuid)
+          .Set("name", made.spec.name)
+          .Set("namespace", made.spec.name_space)
+          .Set("node", made.node)
+          .Set("state", "initial")
+          .Set("error_message", "")
+          .Set("power_state", "initial")
+          .Set("power_wanted", made.power_wanted)
+          .Set("cpus", made.spec.cpus)
+          .Set("memory_mb", made.spec.memory_mb)
+          .Set("memory_surcharge_mb", made.memory_surcharge_mb)
+          .Set("disk_gb", DiskTotalGb(made))
+          .SetUnlessEmpty("devices", ToString(made.devices))
+          .Set("spec", ToJson(made.spec).dump())
+          .Set("metadata", made.metadata.dump())
+          .Set("delete_at", made.delete_at)
+          .Set("lease", made.leased)
+          .Set("stop_at", made.stop_at)
+          .Set("releases_capacity", made.releases_capacity)
+          .Set("group_uuid", made.member.group)
+          .Set("made_from", made.member.made_from)
+          .Set("member_needs_agent", made.member.needs_agent)
+          .Set("waits_for_node", made.waits_for_node)
+          .Set("disks_from", made.disks_from)
+          .Set("lineage", LineageOf(made))
+          .Set("login_user", made.login.user)
+          .Set("host_keys", made.login.host_keys)
+          .Set("login_from_agent", made.login.from_agent)
+          .Set("request_id", RequestScope::Id())
+          .Set("first_created_at", made.creation.at)
+          .Set("created_by", made.creation.by)
+          .SetToNow("created_at")
+          .SetToNow("updated_at")
+          .Run(session));
+  if (made.restart) TRY(WriteRestart(session, made.uuid, made.restart));
   if (repeatable.key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -88,6 +113,15 @@ Limits NeedsToCheck(const Instance& made, const Instance* predecessor) {
   return needs;
 }
 
+Result<void> CheckQuota(Session& session, const Instance& made, const Instance* predecessor,
+                        const Limits& limits) {
+  auto fits = CheckLimits(session, made.spec.name_space, limits, NeedsToCheck(made, predecessor));
+  // Its owner has asked only for the growth, and would not recognise the figures.
+  if (!fits && made.restart && fits.error().reason == Reason::kQuotaExceeded)
+    fits.error().message += fmt::format("; all of {} counts as requested", made.spec.name);
+  return fits;
+}
+
 /// Returns the space that the old disks keep on the node of `made`. In an undo, both sets of disks
 /// are there already.
 std::int64_t KeptDisksGb(const Instance& made, const Instance* predecessor) {
@@ -101,10 +135,9 @@ double NewDeadline(const InstanceSpec& spec, double now) {
 }
 
 /// A successor keeps the rhythm. New disks have nothing to save before the first period is over.
-Result<void> BeginSchedule(Session& session, SnapshotSchedule& schedule, double now) {
+void BeginSchedule(SnapshotSchedule& schedule, double now) {
   schedule.DueAt(
       schedule.due_at > 0 ? schedule.due_at : now + static_cast<double>(schedule.every_s), now);
-  return CheckAllUpgraded(session);
 }
 
 Result<void> InsertDisks(Session& session, Instance& made) {
@@ -168,15 +201,18 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     if (options.needs_free_name)
       TRY(CheckNameIsFree(session, made.spec.name_space, made.spec.name));
     SetStopTime(made, rules);
-    if (made.snapshots) TRY(BeginSchedule(session, *made.snapshots, rules.now));
+    if (made.restart && made.stop_at > 0 && options.predecessor->stop_at > 0)
+      made.stop_at = options.predecessor->stop_at;
+    made.nested_virtualization = rules.nested_virtualization;
+    if (made.snapshots) BeginSchedule(*made.snapshots, rules.now);
+    if (made.snapshots && made.snapshots->at) TRY(CheckAllUpgraded(session));
     if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
-    TRY(CheckLimits(session, made.spec.name_space, rules.limits,
-                    NeedsToCheck(made, options.predecessor)));
+    TRY(CheckQuota(session, made, options.predecessor, rules.limits));
     refused = true;  // until the resources of the node are claimed
-    TRY(ClaimDevices(session, made, /*locks=*/!database_.rehearses()));
+    TRY(ClaimDevices(session, made));
     Capacity needs = RoomOf(made, /*overhead_mb=*/0);
     needs.disk_gb += KeptDisksGb(made, options.predecessor);
-    TRY(ClaimCapacity(session, made.node, needs, /*has_place=*/false));
+    TRY(ClaimCapacity(session, made.node, needs, /*has_place=*/made.takes_kept_disks()));
     made.delete_at =
         options.keeps_deadline ? options.predecessor->delete_at : NewDeadline(made.spec, rules.now);
     refused = false;
@@ -185,12 +221,14 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     TRY(InsertInstance(session, made, options.repeatable));
     TRY(ClaimPorts(session, made));
     refused = false;
+    TRY(JoinLineage(session, made));
     if (options.needs_free_name)
       TRY(ClaimName(session, made.spec.name_space, made.spec.name, made.uuid));
     TRY(InsertDisks(session, made));
     std::ranges::move(TRY(MakeInterfaces(session, made)), std::back_inserter(made.interfaces));
     std::ranges::sort(made.interfaces, {}, &Interface::order);
     TRY(events_.Add(session, placed));
+    TRY(AddLabDeadlines(session, {&made, 1}));
     made.version = 1;
     return made;
   });
@@ -202,13 +240,12 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
 
 Result<void> InstanceStore::ClaimCapacity(Session& session, const NodeId& node,
                                           const Capacity& needs, bool has_place) const {
-  // The node's row is the lock of its capacity and its ports. A dry run may take seconds, in which
-  // it must not hold up the node's heartbeat.
-  const auto rows = TRY(session.Query(
-      fmt::format("SELECT cpu_limit, memory_limit_mb, disk_limit_gb, drained, overhead_mb"
-                  " FROM nodes WHERE name = ? AND (state = 'created' OR ?){}",
-                  database_.rehearses() ? "" : " FOR UPDATE"),
-      node, has_place));
+  // The node's row is the lock of its capacity and its ports.
+  TRY(LockRow(session, kNodeRows, node));
+  const auto rows =
+      TRY(session.Query("SELECT cpu_limit, memory_limit_mb, disk_limit_gb, drained, overhead_mb"
+                        " FROM nodes WHERE name = ? AND (state = 'created' OR ?)",
+                        node, has_place));
   if (rows.empty()) return sf::Fail(Code::kNotFound, "node {} not found", node);
   const Row& limit = rows.front();
   if (limit.Integer(3) != 0 && !has_place)
@@ -216,17 +253,21 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const NodeId& node,
   const std::int64_t overhead = limit.Integer(4);
   const auto used =
       TRY(session.Query("SELECT" + RoomTaken("? + i.memory_surcharge_mb") +
+                            SumsOfReservations({"cpus", "memory_mb", "disk_gb"}, "r.node = ?") +
                             " FROM instances i WHERE i.node = ? AND " + std::string(kTakesRoom),
-                        overhead, node));
+                        overhead, node, node, node, node));
+  const auto in_use = [&row = used.at(0)](std::size_t at) {
+    return row.Integer(at) + row.Integer(at + 3);
+  };
   struct Room {
     std::string_view noun;
     std::int64_t wanted, used, limit;
   };
   const Room rooms[] = {
-      {"CPUs", needs.cpus, used[0].Integer(0), limit.Integer(0)},
-      {"MB of memory", needs.memory_mb > 0 ? needs.memory_mb + overhead : 0, used[0].Integer(1),
+      {"CPUs", needs.cpus, in_use(0), limit.Integer(0)},
+      {"MB of memory", needs.memory_mb > 0 ? needs.memory_mb + overhead : 0, in_use(1),
        limit.Integer(1)},
-      {"GB of disk", needs.disk_gb, used[0].Integer(2), limit.Integer(2)},
+      {"GB of disk", needs.disk_gb, in_use(2), limit.Integer(2)},
   };
   for (const Room& room : rooms) {
     if (room.wanted > 0 && room.used + room.wanted > room.limit) {
@@ -273,23 +314,33 @@ Result<int> InstanceStore::NextFreePort(Session& session, const NodeId& node, in
 Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wanted,
                                         const Placement& placement, Handover handover) {
   const auto end_old = [&](Session& session, Instance& made) -> Result<void> {
-    if (made.spec.keeps_old_disks) TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
+    if (made.restart) {
+      // Its series of snapshots goes on, so the end of `old` must not take the last one out.
+      TRY(session.Execute(
+          "UPDATE named_snapshots SET scheduled_for = ? WHERE lineage = ? AND scheduled_for = ?",
+          made.uuid, LineageOf(old), old.uuid));
+    } else if (made.spec.keeps_old_disks) {
+      TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
+    }
     if (handover.waits || (made.node == old.node && made.spec.keeps_old_disks))
       made.waits_for_node = old.node;
     TRY(PassInterfaces(session, old.uuid, made));
-    // EndInstance() would record the remaining ones in the snapshots, as if they were all.
+    // EndInstance() would record the remaining ones in the lineage, as if they were all.
     TRY(DeleteInterfaces(session, events_, old.uuid));
     TRY(ChangeState(session, old.uuid, Transition::kBeginDeletion, RequestScope::Id()));
-    TRY(EndInstance(session, events_, old.uuid, Action::kInstanceRebuilt,
+    TRY(EndInstance(session, events_, old.uuid,
+                    made.restart ? Action::kInstanceContinued : Action::kInstanceRebuilt,
                     {{"successor", made.uuid.value}}));
     // Without a tombstone, the old disks are never deleted, but at most set aside. After an
     // unfinished undo, the disks that their owner wanted back may have either UUID.
-    if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
+    if (old.is_unfinished_undo()) return undo_offers::NoteUnfinished(session, old);
     return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
   };
-  return CreateOnAny(
-      wanted, placement,
-      {.first = end_old, .predecessor = &old, .keeps_deadline = handover.keeps_deadline});
+  return CreateOnAny(wanted, placement,
+                     {.first = end_old,
+                      .needs_free_name = handover.needs_free_name,
+                      .predecessor = &old,
+                      .keeps_deadline = handover.keeps_deadline});
 }
 
 Result<void> InstanceStore::ClaimDisk(const Instance& instance, std::int64_t disk_gb) {
@@ -316,6 +367,17 @@ Result<void> InstanceStore::RecordDevices(const Instance& instance) {
                           " WHERE instance_uuid = ? AND position = ?",
                           disk.type, disk.bus, disk.device, instance.uuid, position++));
     }
+    return {};
+  });
+}
+
+Result<void> InstanceStore::RecordUefi(const InstanceId& id) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(CheckAllUpgraded(session));
+    TRY(session.Execute(
+        "UPDATE instances SET spec = JSON_SET(spec, '$.uefi', JSON_EXTRACT('true', '$')),"
+        " version = version + 1 WHERE uuid = ?",
+        id));
     return {};
   });
 }

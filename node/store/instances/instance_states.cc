@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/model/instance.h"
+#include "node/store/instances/restart_store.h"
 #include "node/types/instance.h"
 
 namespace sf::store {
@@ -59,8 +60,8 @@ const TransitionRule& RuleOf(Transition transition) {
       {Transition::kBeginDeletion,
        {{kInitial, kCreating, kCreated, kError},
         kDeleteWait,
-        "lost_from = '', lease = 0, request_id = ?, delete_at = IF(EXISTS (SELECT 1 FROM"
-        " instance_groups g WHERE g.uuid = group_uuid AND g.published <> '')"
+        "lost_from = '', lease = 0, undo_until = 0, request_id = ?, delete_at = IF(EXISTS (SELECT 1"
+        " FROM instance_groups g WHERE g.uuid = group_uuid AND g.published <> '')"
         " AND power_state = 'on', UNIX_TIMESTAMP(NOW(6)) + 5, 0)"}},
       {Transition::kEnd, {{kDeleteWait}, kDeleted, at_end}}};
   return rules.at(transition);
@@ -84,10 +85,15 @@ Result<bool> ChangeState(Session& session, const InstanceId& id, Transition tran
   std::vector<Parameter> values;
   if (rule.also_sets.contains('?')) values.emplace_back(argument);
   values.emplace_back(id.value);
-  return TRY(session.ExecuteBound(
-             fmt::format("UPDATE instances SET {} WHERE uuid = ? AND state IN ('{}') AND {}",
-                         fmt::join(assignments, ", "), fmt::join(from, "', '"), rule.only_if),
-             values)) > 0;
+  const bool has_changed =
+      TRY(session.ExecuteBound(
+          fmt::format("UPDATE instances SET {} WHERE uuid = ? AND state IN ('{}') AND {}",
+                      fmt::join(assignments, ", "), fmt::join(from, "', '"), rule.only_if),
+          values)) > 0;
+  if (has_changed && rule.to == InstanceState::kError) TRY(AbandonRestart(session, id, argument));
+  if (has_changed && rule.to == InstanceState::kDeleteWait)
+    TRY(AbandonRestart(session, id, "the instance was deleted or replaced"));
+  return has_changed;
 }
 
 }  // namespace sf::store

@@ -11,14 +11,19 @@
 
 #include "node/base/request_scope.h"
 #include "node/store/event_store.h"
-#include "node/store/images/named_snapshot_store.h"
+#include "node/store/images/snapshot_series.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
+#include "node/store/instances/kept_disks_store.h"
+#include "node/store/instances/lab_deadlines.h"
+#include "node/store/instances/lineage_store.h"
+#include "node/store/instances/restart_store.h"
 #include "node/store/instances/stop_times.h"
-#include "node/store/instances/undo_store.h"
+#include "node/store/instances/undo_offers.h"
 #include "node/store/metadata.h"
 #include "node/store/networks/interface_store.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
@@ -29,8 +34,6 @@ namespace sf::store {
 namespace {
 
 using nlohmann::json;
-
-constexpr int kUndoSecondsAfterFailure = 7 * 86400;
 
 /// SQL for instances, their disks and their interfaces. A row begins with its kind, its instance
 /// and its position there. The `?` of `where`, a condition on the instance `i`, occur three times.
@@ -58,11 +61,14 @@ Where ToWhere(const InstanceFilter& filter) {
   where.And("i.uuid = ?", filter.uuid);
   where.And("i.node = ?", filter.node);
   where.And("i.group_uuid = ?", filter.group);
+  // Release 0.7.0 leaves that column empty, so the caller has to check the spec.
+  where.And("i.lineage IN (?, '')", filter.lineage);
   where.And(
       "EXISTS (SELECT 1 FROM interfaces u WHERE u.instance_uuid = i.uuid AND u.live = 1"
       " AND u.network_uuid = ?)",
       filter.network);
   if (!filter.uuid && !filter.with_deleted) where.And("i.state <> 'deleted'");
+  if (filter.only_failed) where.And("i.state = 'error'");
   where.AndIn("i.uuid", filter.among);
   return where;
 }
@@ -71,7 +77,8 @@ Where ToWhere(const InstanceFilter& filter) {
 
 Result<std::vector<Neighbour>> InstanceStore::Tagged(const NamespaceId& name_space) const {
   const auto rows = TRY(database_.Query(
-      "SELECT node, metadata, uuid FROM instances WHERE namespace = ?"
+      "SELECT COALESCE(r.node, i.node), metadata, uuid FROM instances i"
+      " LEFT JOIN reservations r ON r.instance_uuid = i.uuid WHERE i.namespace = ?"
       " AND state IN ('initial', 'creating', 'created') AND metadata LIKE '%\"tags\"%'",
       name_space));
   std::vector<Neighbour> neighbours;
@@ -105,6 +112,9 @@ Result<std::vector<Instance>> SelectInstances(Session& session, const InstanceFi
       interfaces[row.Text(1)].push_back(TRY(ReadRecord<Interface>(row, 3)));
     }
   }
+  std::erase_if(instances, [&filter](const Instance& instance) {
+    return filter.lineage && LineageOf(instance) != *filter.lineage;
+  });
   for (Instance& instance : instances) {
     auto& its_disks = disks[instance.uuid.value];
     std::ranges::sort(its_disks, {}, [](const auto& disk) { return disk.first; });
@@ -115,6 +125,7 @@ Result<std::vector<Instance>> SelectInstances(Session& session, const InstanceFi
   std::ranges::sort(instances, {}, [](const Instance& instance) {
     return std::tie(instance.created_at, instance.uuid);
   });
+  TRY(AddLabDeadlines(session, instances));
   return instances;
 }
 
@@ -154,6 +165,11 @@ Result<void> InstanceStore::Built(const Instance& instance,
     if (!TRY(ChangeState(session, instance.uuid, Transition::kBuilt))) {
       return sf::Fail(Code::kConflict, "instance {} is no longer being created", instance.uuid);
     }
+    if (instance.takes_kept_disks()) TRY(NoteDisksTaken(session, instance));
+    if (instance.restart && instance.restart_is(RestartState::kStarting)) {
+      TRY(WriteRestart(session, instance.uuid, std::nullopt));
+      if (instance.restart->moves) TRY(NoteMoveCompleted(session, events_, instance));
+    }
     // From now on, the node of its predecessor may delete the old disks.
     if (instance.spec.keeps_old_disks && !TRY(IsOnSilentNode(session, instance.spec.replaces)))
       TRY(AddTombstone(session, instance.spec.replaces.value));
@@ -166,9 +182,16 @@ Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause,
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     std::string message = cause;
     for (const Instance& failed : TRY(SelectInstances(session, {.uuid = id}))) {
+      if (IsEnding(failed.state)) return {};
+      if (has_used_disks) TRY(NoteDisksTaken(session, failed));
+      if (failed.restart_is(RestartState::kStarting)) TRY(WriteRestart(session, id, std::nullopt));
       if (!failed.spec.keeps_old_disks || failed.was_built()) continue;
+      if (failed.restart) {
+        TRY(KeepAfterFailure(session, failed));
+        continue;
+      }
       message += fmt::format("; the old disks {}", kGoToLostFound);
-      if (TRY(OfferUndo(session, failed.spec.replaces, id, kUndoSecondsAfterFailure)))
+      if (TRY(KeepAfterFailure(session, failed)))
         message += "; an undo of the rebuild brings them back";
     }
     if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
@@ -197,32 +220,40 @@ Result<bool> BeginDeletion(Session& session, EventStore& events, const InstanceI
   return true;
 }
 
-Result<void> InstanceStore::RequestDelete(const InstanceId& id) {
+Result<void> InstanceStore::RequestDelete(const InstanceId& id, OldDisks disks) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    if (TRY(BeginDeletion(session, events_, id, Action::kInstanceDeletionRequested))) return {};
-    const auto rows = TRY(session.Query("SELECT state FROM instances WHERE uuid = ?", id));
-    if (rows.empty() || rows[0].Text(0) == "deleted") {
+    TRY(LockRow(session, kInstanceRows, id));
+    const auto found = TRY(SelectInstances(session, {.uuid = id}));
+    if (found.empty() || found[0].state == InstanceState::kDeleted)
       return sf::Fail(Code::kNotFound, "instance {} not found", id);
+    if (TRY(BeginDeletion(session, events_, id, Action::kInstanceDeletionRequested))) {
+      if (disks == OldDisks::kKeep) TRY(KeepDeleted(session, events_, found[0]));
+      return {};
     }
-    return {};
+    if (disks == OldDisks::kKeep) return {};
+    return WithdrawKeptDisks(session, events_, {.uuid = id}, kErasedByOwner);
   });
 }
 
 Result<bool> InstanceStore::DeleteIfDue(const InstanceId& id, bool on_its_node) {
   return database_.Transaction<bool>([&](Session& session) -> Result<bool> {
     const auto due = TRY(session.Query(
-        fmt::format("SELECT {}, group_uuid, lease FROM instances WHERE uuid = ? AND delete_at > 0"
+        fmt::format("SELECT {}, group_uuid FROM instances WHERE uuid = ? AND delete_at > 0"
                     " AND delete_at <= UNIX_TIMESTAMP(NOW(6)) FOR UPDATE",
                     kDeadlineIsDistrusted),
         id));
     if (due.empty()) return false;
     const bool restored = due[0].Integer(0) != 0;
     if (restored ? !on_its_node : !due[0].Text(1).empty()) return false;
+    const Instance expired = TRY(SelectInstances(session, {.uuid = id})).at(0);
     if (!TRY(BeginDeletion(session, events_, id, Action::kInstanceExpired))) return false;
     if (restored) {
       TRY(EndInstance(session, events_, id, Action::kInstanceAbandoned));
-    } else if (const bool is_leased = due[0].Integer(2) > 0; !is_leased) {
-      TRY(session.Execute("UPDATE instances SET keeps_disks = TRUE WHERE uuid = ?", id));
+    } else if (const auto name = TRY(KeepDeleted(session, events_, expired))) {
+      TRY(events_.Add(session,
+                      {Action::kDisksKept, id, {{"name", *name}, {"node", expired.node.value}}}));
+    } else if (!expired.leased) {
+      TRY(undo_offers::NoteExpiry(session, id));
     }
     return true;
   });
@@ -235,11 +266,6 @@ Result<void> InstanceStore::Expire(const InstanceId& id) {
                         id));
   if (changed > 0) TRY(DeleteIfDue(id, /*on_its_node=*/false));
   return {};
-}
-
-Result<bool> InstanceStore::KeepsDisks(const InstanceId& id) const {
-  return !TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND keeps_disks", id))
-              .empty();
 }
 
 Result<void> InstanceStore::DeleteAfter(const InstanceId& id, std::int64_t seconds) {
@@ -257,16 +283,16 @@ Result<void> InstanceStore::DeleteAfter(const InstanceId& id, std::int64_t secon
 }
 
 Result<void> InstanceStore::Lock(const Instance& instance) {
-  const auto same =
-      TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND version = ? FOR UPDATE",
-                          instance.uuid, instance.version));
+  TRY(LockRow(database_, kInstanceRows, instance.uuid));
+  const auto same = TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND version = ?",
+                                        instance.uuid, instance.version));
   if (!same.empty()) return {};
   return sf::Fail(Code::kNotReady, "instance {} was modified concurrently; try again",
                   instance.uuid);
 }
 
 // The stored description may have fields of a newer release, which must stay.
-Result<void> InstanceStore::RecordRequest(const Instance& is, const Instance& wanted) {
+Result<void> InstanceStore::RecordRequest(const Instance& is, const WantedInstance& wanted) {
   const InstanceSpec& spec = wanted.spec;
   TRY(database_.Execute(
       fmt::format(
@@ -278,8 +304,8 @@ Result<void> InstanceStore::RecordRequest(const Instance& is, const Instance& wa
   if (spec.image_names.empty()) return {};  // The request names its images as before.
   TRY(database_.Execute(
       "UPDATE instances SET spec = JSON_SET(spec, '$.disks', JSON_EXTRACT(?, '$'),"
-      " '$.image_names', JSON_EXTRACT(?, '$')) WHERE uuid = ?",
-      ToApi(spec.disks).dump(), ToApi(spec.image_names).dump(), is.uuid));
+      " '$.image_names', JSON_EXTRACT(?, '$'), '$.spare_disk', CAST(? AS SIGNED)) WHERE uuid = ?",
+      ToApi(spec.disks).dump(), ToApi(spec.image_names).dump(), spec.spare_disk_gb, is.uuid));
   return {};
 }
 
@@ -327,7 +353,10 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
     return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
   }
   TRY(session.Execute("DELETE FROM ports WHERE instance_uuid = ?", id));
-  TRY(NoteEndInSnapshots(session, id));
+  for (const Instance& last : TRY(SelectInstances(session, {.uuid = id}))) {
+    TRY(LeaveLineage(session, last));
+    TRY(KeepLastOfSeries(session, last));
+  }
   TRY(DeleteInterfaces(session, events, id));
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
   return events.Add(session, {action, id, std::move(extra)});
@@ -336,11 +365,12 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
 Result<void> InstanceStore::Deleted(const InstanceId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(EndInstance(session, events_, id, Action::kInstanceDeleted));
-    // A replaced instance does not end here, so an undo finds its metadata.
     for (const Row& row : TRY(session.Query("SELECT uuid FROM interfaces WHERE instance_uuid = ? "
                                             "AND live IS NULL AND metadata <> '{}'",
                                             id)))
       TRY(DropLargeMetadata(session, kInterfaceMetadata, row.Text(0)));
+    // An undo needs the metadata.
+    if (!TRY(session.Query("SELECT 1 FROM kept_disks WHERE uuid = ?", id)).empty()) return {};
     return DropLargeMetadata(session, kInstanceMetadata, id.value);
   });
 }
@@ -445,6 +475,8 @@ Result<std::int64_t> InstanceStore::Reap(double age_s, int limit) {
   const auto rows = TRY(database_.Query(
       "SELECT uuid FROM instances WHERE state = 'deleted' AND group_uuid = ''"
       " AND uuid NOT IN (SELECT instance_uuid FROM snapshots WHERE state <> 'error')"
+      " AND uuid NOT IN (SELECT uuid FROM kept_disks)"
+      " AND disks_from NOT IN (SELECT uuid FROM kept_disks)"
       " AND uuid NOT IN (SELECT undo_uuid FROM instances WHERE state <> 'deleted')"
       " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
       age_s, limit));

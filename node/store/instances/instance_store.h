@@ -11,6 +11,7 @@
 
 #include "node/model/event.h"
 #include "node/model/instance.h"
+#include "node/model/kept_disks.h"
 #include "node/model/node_record.h"
 #include "node/model/placement.h"
 #include "node/model/scope.h"
@@ -44,8 +45,18 @@ inline std::string RoomTaken(std::string_view overhead) {
   return SumOfCpusAndMemory(ClaimsCpusInSql(), overhead) + ", COALESCE(SUM(i.disk_gb), 0)";
 }
 
+/// SQL for the sums of these `columns` over the reservations with `condition`, each after a comma.
+inline std::string SumsOfReservations(std::initializer_list<std::string_view> columns,
+                                      std::string_view condition) {
+  std::string sums;
+  for (const std::string_view column : columns)
+    sums += fmt::format(", (SELECT COALESCE(SUM(r.{}), 0) FROM reservations r WHERE {})", column,
+                        condition);
+  return sums;
+}
+
 /// Ports for the consoles and screens of instances, including both ends.
-struct PortRange {
+struct ConsolePorts {
   int first = 30000;
   int last = 39999;
 };
@@ -60,6 +71,8 @@ struct InstanceFilter {
   std::optional<GroupId> group = {};
   bool with_deleted = false;
   ScopeOf<InstanceId> among = ScopeOf<InstanceId>::All();
+  std::optional<InstanceId> lineage = {};
+  bool only_failed = false;
 };
 
 /// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().
@@ -72,6 +85,7 @@ struct Repeatable {
 struct Handover {
   bool waits = false;           ///< It is not built before the old node has stopped the old guest.
   bool keeps_deadline = false;  ///< Otherwise, its own lifetime begins now.
+  bool needs_free_name = false;
 };
 
 /// The instances in MySQL. Only these rows durably record which instances should exist, and on
@@ -80,7 +94,7 @@ struct Handover {
 /// Thread: HTTP or worker (blocks); each call borrows a connection of its own.
 class InstanceStore {
  public:
-  InstanceStore(Database& database, EventStore& events, PortRange ports)
+  InstanceStore(Database& database, EventStore& events, ConsolePorts ports)
       : database_(database), events_(events), ports_(ports) {}
 
   /// Records `wanted` on the first of the ranked nodes that has room for it. One transaction claims
@@ -103,7 +117,7 @@ class InstanceStore {
   Result<void> Lock(const Instance& instance);
   Result<std::vector<DeviceHolder>> DeviceHolders() const;
   /// Records the lifetime, the lease and the node that `wanted` asks for.
-  Result<void> RecordRequest(const Instance& is, const Instance& wanted);
+  Result<void> RecordRequest(const Instance& is, const WantedInstance& wanted);
   /// Claims the space of disks whose images were unknown at Create(). kNoCapacity.
   Result<void> ClaimDisk(const Instance& instance, std::int64_t disk_gb);
 
@@ -112,6 +126,9 @@ class InstanceStore {
                                                const std::string& body_digest) const;
   /// Records the types, buses and names of its disks.
   Result<void> RecordDevices(const Instance& instance);
+  /// Records that its image needs UEFI. Fails like CheckAllUpgraded(), because the previous release
+  /// would replace the instance for a request without `uefi`.
+  Result<void> RecordUefi(const InstanceId& id);
 
   /// The instances of a namespace that have tags, and that exist or will be built.
   Result<std::vector<Neighbour>> Tagged(const NamespaceId& name_space) const;
@@ -133,16 +150,13 @@ class InstanceStore {
                               const std::string& message,
                               const NamespaceScope& among = NamespaceScope::All());
   /// -> delete-wait. Idempotent until it is deleted, then kNotFound.
-  Result<void> RequestDelete(const InstanceId& id);
+  Result<void> RequestDelete(const InstanceId& id, OldDisks disks = OldDisks::kKeep);
   /// The same, but only if its delete_at has come. Returns whether that was so. A deadline that a
   /// restore brought back ends the row at once, so that the node sets the disks aside. That frees
   /// the addresses, so it happens only `on_its_node`. Groups end their other members one by one.
   Result<bool> DeleteIfDue(const InstanceId& id, bool on_its_node = true);
   /// Makes now its deadline, and does DeleteIfDue().
   Result<void> Expire(const InstanceId& id);
-  /// Whether DeleteIfDue() has asked the node to keep the disks for a day, in case a clock is
-  /// wrong.
-  Result<bool> KeepsDisks(const InstanceId& id) const;
   /// Has it deleted in this many seconds; 0: only when its owner asks. kNotReady if that has begun.
   Result<void> DeleteAfter(const InstanceId& id, std::int64_t seconds);
   /// Writes no event, and does not count as a change of the instance. kConflict if it has no lease,
@@ -210,7 +224,7 @@ class InstanceStore {
 
   Database& database_;
   EventStore& events_;
-  const PortRange ports_;
+  const ConsolePorts ports_;
 };
 
 /// Returns Creation::by for the actor of this thread.

@@ -2,8 +2,11 @@
 #include "node/store/instances/snapshot_schedules.h"
 
 #include "node/base/json_text.h"
+#include "node/store/images/snapshot_series.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/lineage_store.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 
@@ -16,11 +19,13 @@ struct LockedSchedule {
   bool is_ending = true;
 };
 
-Result<LockedSchedule> LockSchedule(Session& session, const InstanceId& id) {
+Result<LockedSchedule> ReadLocked(Session& session, const InstanceId& id) {
   LockedSchedule locked;
+  TRY(LockRow(session, kInstanceRows, id));
   for (const Row& row :
-       TRY(session.Query("SELECT snapshot_schedule, UNIX_TIMESTAMP(NOW(6)), state = 'delete-wait'"
-                         " FROM instances WHERE uuid = ? AND state <> 'deleted' FOR UPDATE",
+       TRY(session.Query(fmt::format("SELECT {}, UNIX_TIMESTAMP(NOW(6)), i.state = 'delete-wait'"
+                                     " FROM instances i WHERE i.uuid = ? AND i.state <> 'deleted'",
+                                     lineage_copies::kScheduleOfInstance),
                          id))) {
     TRY(ReadColumn(row, 0, locked.schedule));
     locked.now = row.Real(1);
@@ -29,23 +34,16 @@ Result<LockedSchedule> LockSchedule(Session& session, const InstanceId& id) {
   return locked;
 }
 
-Result<void> WriteSchedule(Session& session, const InstanceId& id,
-                           const std::optional<SnapshotSchedule>& schedule) {
-  TRY(
-      session.Execute("UPDATE instances SET snapshot_schedule = NULLIF(?, ''), version = version + "
-                      "1 WHERE uuid = ?",
-                      ScheduleText(schedule), id));
-  return {};
-}
-
 SnapshotSchedule WithSettings(SnapshotSchedule schedule, const SnapshotSchedule& wanted,
                               double now) {
-  const bool has_other_period = schedule.every_s != wanted.every_s;
+  const bool has_other_times = schedule.every_s != wanted.every_s || schedule.at != wanted.at;
   schedule.name = wanted.name;
   schedule.every_s = wanted.every_s;
   schedule.keep = wanted.keep;
+  schedule.at = wanted.at;
   schedule.is_requested = wanted.is_requested;
-  if (has_other_period)
+  schedule.trims_to = 0;
+  if (has_other_times)
     schedule.DueAt(schedule.last_at + static_cast<double>(schedule.every_s), now);
   schedule.ForgetFailures();
   return schedule;
@@ -69,18 +67,19 @@ Result<void> EndSeries(Session& session, const InstanceId& id) {
 Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
                                         const std::optional<SnapshotSchedule>& wanted) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const LockedSchedule locked = TRY(LockSchedule(session, id));
+    const LockedSchedule locked = TRY(ReadLocked(session, id));
     if (locked.is_ending) return Fail(Code::kNotReady, "instance {} is being deleted", id);
     if (!wanted && !locked.schedule) return {};
     std::optional<SnapshotSchedule> schedule;
     NewEvent event{Action::kScheduleRemoved, id};
     if (wanted) {
-      TRY(CheckAllUpgraded(session));
+      // Release 0.7.0 would drop the time of day.
+      if (wanted->at) TRY(CheckAllUpgraded(session));
       schedule = WithSettings(locked.schedule.value_or(SnapshotSchedule()), *wanted, locked.now);
       event = {Action::kScheduleSet, id, {{"every", wanted->every_s}, {"keep", wanted->keep}}};
     }
     if (NameOfSeries(locked.schedule) != NameOfSeries(schedule)) TRY(EndSeries(session, id));
-    TRY(WriteSchedule(session, id, schedule));
+    TRY(SetLineageSchedule(session, id, schedule));
     return events_.Add(session, event);
   });
 }
@@ -103,20 +102,27 @@ std::string ScheduleText(const std::optional<SnapshotSchedule>& schedule) {
   return schedule ? JsonText(Encoded(*schedule)) : "";
 }
 
+Result<std::optional<SnapshotSchedule>> LockSchedule(Session& session, const InstanceId& id) {
+  return TRY(ReadLocked(session, id)).schedule;
+}
+
 Result<std::optional<SnapshotSchedule>> EditSchedule(
     Session& session, const InstanceId& id,
     const std::function<void(SnapshotSchedule&, double now)>& edit) {
-  LockedSchedule locked = TRY(LockSchedule(session, id));
+  LockedSchedule locked = TRY(ReadLocked(session, id));
   if (!locked.schedule) return std::nullopt;
   edit(*locked.schedule, locked.now);
-  TRY(WriteSchedule(session, id, locked.schedule));
+  TRY(SetLineageSchedule(session, id, locked.schedule));
   return locked.schedule;
 }
 
 Result<void> RecordScheduleFailure(Session& session, const InstanceId& id, const std::string& why) {
-  TRY(EditSchedule(session, id, [&why](SnapshotSchedule& schedule, double now) {
-    schedule.NoteFailure(Storable(why), now);
-  }));
+  for (const Instance& instance : TRY(SelectInstances(session, {.uuid = id}))) {
+    const bool is_series_empty = !TRY(HasSeries(session, instance));
+    TRY(EditSchedule(session, id, [&](SnapshotSchedule& schedule, double now) {
+      schedule.NoteFailure(Storable(why), is_series_empty, now);
+    }));
+  }
   return {};
 }
 

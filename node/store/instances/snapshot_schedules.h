@@ -12,7 +12,7 @@
 
 namespace sf::store {
 
-/// The schedules of snapshots, each in the row of its instance.
+/// The schedules of snapshots, each in the row of its lineage.
 ///
 /// Thread: HTTP or worker (blocks).
 class SnapshotScheduleStore {
@@ -33,8 +33,12 @@ class SnapshotScheduleStore {
   EventStore& events_;
 };
 
-/// Returns the value of the column, or an empty text for NULL.
+/// Returns the value of the column, which is empty without a schedule.
 std::string ScheduleText(const std::optional<SnapshotSchedule>& schedule);
+
+/// Locks the schedule until the transaction ends. Returns nothing if the instance has none or is
+/// gone.
+Result<std::optional<SnapshotSchedule>> LockSchedule(Session& session, const InstanceId& id);
 
 /// Locks the row of the instance, and changes its schedule. Returns the result, or nothing if the
 /// instance has no schedule or is gone.

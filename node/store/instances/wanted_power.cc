@@ -19,6 +19,8 @@ Result<void> InstanceStore::WantPowerOn(const InstanceId& id) {
     if (was.state != InstanceState::kCreated && !CanBeRevived(was))
       return sf::Fail(Code::kNotReady, "instance {} is {}", id, ToString(was.state));
 
+    if (was.is_stopped_for_restart())
+      return sf::Fail(Code::kNotReady, "instance {} is being resized or moved", was.spec.name);
     if (!ClaimsCpus(was)) {
       const InstanceSpec& spec = was.spec;
       TRY(CheckLimits(session, owner, rules.limits,

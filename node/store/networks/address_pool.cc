@@ -3,6 +3,7 @@
 
 #include "node/store/networks/lan_rules.h"
 #include "node/store/records.h"
+#include "node/store/row_lock.h"
 #include "node/types/error.h"
 
 #include <sstream>
@@ -78,10 +79,11 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
 }  // namespace
 
 Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
+  TRY(LockRow(session, kNetworkRows, id));
   const auto rows =
       TRY(session.Query("SELECT namespace, state, netblock, provide_nat, provide_dns, "
                         "CONCAT(floating_gateway, ' ', routed), name, netblock6, lan"
-                        " FROM networks WHERE uuid = ? FOR UPDATE",
+                        " FROM networks WHERE uuid = ?",
                         id));
   if (rows.empty()) return Fail(Code::kNotFound, "network {} not found", id);
   NetworkState state = {};

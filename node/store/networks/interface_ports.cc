@@ -23,11 +23,11 @@ namespace sf::store {
 namespace {
 
 Result<void> SetPublished(Session& session, const Interface& interface) {
-  TRY(CheckNodesKnowProtocols(session, interface.published));
+  const std::string column = TRY(ToColumn(session, interface.published));
   TRY(
       session.Execute("UPDATE interfaces SET published = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      ToText(interface.published), interface.uuid));
+                      column, interface.uuid));
   return {};
 }
 
@@ -48,14 +48,52 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
           "SELECT f.published FROM interfaces f WHERE f.live = 1 AND f.published <> ''"
           " AND (f.network_uuid = ? OR ?) UNION ALL SELECT g.published FROM instance_groups g"
           " WHERE g.published <> '' AND g.uuid <> ?"
-          " AND (? OR g.port_network = ? OR ? IN ({} = g.uuid))",
+          " AND (? OR (g.namespace = (SELECT namespace FROM networks WHERE uuid = ?)"
+          " AND (g.port_network = ? OR ? IN ({} = g.uuid))))",
           kPortNetworksOfGroup),
-      network, in_cluster, own, in_cluster, network, network));
+      network, in_cluster, own, in_cluster, network, network, network));
   for (const Row& row : rows) {
     for (const PublishedPort& taken : ParsePublished(row.Text(0))) {
-      if (!std::ranges::contains(ports, taken.port, &PublishedPort::port)) continue;
-      return Because(Reason::kAddressInUse,
-                     Fail(Code::kConflict, "port {} is already published", taken.port));
+      if (FindOverlap(ports, taken.range()) == ports.end()) continue;
+      return Because(Reason::kAddressInUse, Fail(Code::kConflict, "port {} is already published",
+                                                 ToString(taken.range())));
+    }
+  }
+  return {};
+}
+
+Result<void> CheckIsGranted(Session& session, const NamespaceId& owner, PortRange port) {
+  if (owner == kSystemNamespace) return {};
+  const auto rows = TRY(session.Query("SELECT public_ports FROM namespaces WHERE name = ?", owner));
+  const auto granted = TRY(PortRanges::Parse(rows.empty() ? "" : rows[0].Text(0)));
+  if (granted.Contains(port)) return {};
+  return Fail(Code::kForbidden,
+              "port {} is not granted to namespace {} (granted ports: {}). An administrator can "
+              "grant it with sf namespace public-ports",
+              ToString(port), owner, granted.empty() ? "none" : granted.Text());
+}
+
+/// An error unless the nodes offer the port, `owner` is granted it, and it is public for nobody.
+Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, PortRange port) {
+  const auto rows = TRY(session.Query("SELECT value FROM cluster WHERE name = ?", kPublicPorts));
+  const auto offered = TRY(PortRanges::Parse(rows.empty() ? "" : rows[0].Text(0)));
+  if (!offered.Contains(port)) {
+    return Fail(Code::kConflict,
+                "port {} cannot be public (ports that the nodes offer: {}). An administrator can "
+                "set them with sf-node setup --publish",
+                ToString(port), offered.empty() ? "none" : offered.Text());
+  }
+  TRY(CheckIsGranted(session, owner, port));
+  TRY(LockNetwork(session, kFloatingNetwork));
+  for (const Row& row : TRY(session.Query(
+           "SELECT published FROM interfaces WHERE live = 1 AND published LIKE '%=%' "
+           "UNION ALL SELECT published FROM instance_groups WHERE published LIKE '%=%'"))) {
+    for (const PublishedPort& taken : ParsePublished(row.Text(0))) {
+      if (!taken.is_public || !taken.range().Overlaps(port)) continue;
+      return Because(
+          Reason::kAddressInUse,
+          Fail(Code::kConflict, "public port {} is already in use by another instance or group",
+               ToString(taken.range().Intersection(port))));
     }
   }
   return {};
@@ -63,11 +101,18 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
 
 }  // namespace
 
+Result<std::string> ToColumn(Session& session, const std::vector<PublishedPort>& published) {
+  if (!std::ranges::all_of(published, &PortRange::is_single, &PublishedPort::range))
+    TRY(CheckAllUpgraded(session));
+  return ToText(published);
+}
+
 std::string ToText(const std::vector<PublishedPort>& published) {
   std::vector<std::string> words;
   for (const PublishedPort& port : published) {
-    std::string& word = words.emplace_back(fmt::format(
-        "{}{}{}{}", port.port, port.is_public ? '=' : ':', port.to, SuffixOf(port.protocol)));
+    std::string& word = words.emplace_back(
+        fmt::format("{}{}{}{}", ToString(port.range()), port.is_public ? '=' : ':',
+                    ToString(port.target()), SuffixOf(port.protocol)));
     for (const std::string& source : port.from.netblocks()) word.append(",").append(source);
   }
   return fmt::to_string(fmt::join(words, " "));
@@ -77,30 +122,32 @@ NewEvent PublishedEvent(const EventObject& owner, const PublishedPort& port) {
   return {
       Action::kPortPublished,
       owner,
-      {{"port", fmt::format("{}{}", port.port, SuffixOf(port.protocol))},
-       {"to", port.to},
+      {{"port", ToString(OpenPort{port.range(), port.protocol})},
+       {"to", Encoded(port.target())},
        {"public", port.is_public},
        {"sources", port.from.is_all() ? "" : fmt::format("{:.500}", SourcesInWords(port.from))}}};
 }
 
-NewEvent UnpublishedEvent(const EventObject& owner, int port, Protocol protocol) {
-  return {
-      Action::kPortUnpublished, owner, {{"port", fmt::format("{}{}", port, SuffixOf(protocol))}}};
+NewEvent UnpublishedEvent(const EventObject& owner, PortRange port, Protocol protocol) {
+  return {Action::kPortUnpublished, owner, {{"port", ToString(OpenPort{port, protocol})}}};
 }
 
 std::vector<PublishedPort> ParsePublished(const std::string& text) {
   std::vector<PublishedPort> published;
   std::istringstream words(text);
   for (std::string word; words >> word;) {
+    const std::size_t colon = word.find_first_of(":=");
+    if (colon == std::string::npos) continue;
     std::ranges::replace(word, ',', ' ');
-    std::istringstream parts(word);
-    PublishedPort port;
-    char colon = 0;
+    std::istringstream parts(word.substr(colon + 1));
+    const auto range = PortRange::Parse(word.substr(0, colon));
     OpenPort target;
-    if (!(parts >> port.port >> colon >> target)) continue;
-    port.to = target.port;
-    port.protocol = target.protocol;
-    port.is_public = colon == '=';
+    if (!range || !(parts >> target)) continue;
+    PublishedPort port{.port = range->first,
+                       .to = target.port.first,
+                       .is_public = word[colon] == '=',
+                       .protocol = target.protocol,
+                       .last_port = range->is_single() ? 0 : range->last};
     port.from.encoded().assign(std::istream_iterator<std::string>(parts), {});
     published.push_back(std::move(port));
   }
@@ -116,14 +163,20 @@ std::optional<NewEvent> ChangeInPlace(const EventObject& owner,
   if (std::exchange(*same, port).protocol != port.protocol) return PublishedEvent(owner, port);
   return NewEvent{Action::kPortSourcesSet,
                   owner,
-                  {{"port", std::to_string(port.port)},
+                  {{"port", ToString(port.range())},
                    {"sources", fmt::format("{:.500}", SourcesInWords(port.from))}}};
 }
 
-Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol) {
-  const auto open = std::ranges::find(published, port, &PublishedPort::port);
+Result<void> ClosePort(std::vector<PublishedPort>& published, PortRange port, Protocol protocol) {
+  const auto open = FindOverlap(published, port);
   if (open == published.end() || !Overlap(open->protocol, protocol))
-    return Fail(Code::kNotFound, "published port {}{} not found", port, SuffixOf(protocol));
+    return Fail(Code::kNotFound, "published port {}{} not found", ToString(port),
+                SuffixOf(protocol));
+  if (open->range() != port) {
+    return Fail(Code::kConflict,
+                "{} is published as one entry, so {} cannot be closed; unpublish {}",
+                ToString(open->range()), ToString(port), ToString(open->range()));
+  }
   if (const auto rest = Without(open->protocol, protocol)) {
     open->protocol = *rest;
   } else {
@@ -132,45 +185,19 @@ Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol
   return {};
 }
 
-Result<void> CheckNodesKnowProtocols(Session& session,
-                                     const std::vector<PublishedPort>& published) {
-  const auto has_both = [](const PublishedPort& port) { return port.protocol == Protocol::kBoth; };
-  return std::ranges::all_of(published, has_both) ? Result<void>() : CheckAllUpgraded(session);
-}
-
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port) {
-  return std::erase_if(published,
-                       std::bind_front(&PortSpec::Forwards, PortSpec{port.port, port.to})) > 0;
+  return std::erase_if(published, std::bind_front(&PortSpec::Forwards,
+                                                  PortSpec{.port = port.port,
+                                                           .to = port.to,
+                                                           .last_port = port.last_port})) > 0;
 }
 
-Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port) {
-  const auto rows =
-      TRY(session.Query("SELECT COALESCE((SELECT value FROM cluster WHERE name = ?), ''), "
-                        "public_ports FROM namespaces WHERE name = ?",
-                        kPublicPorts, owner));
-  const auto offered = TRY(PortRanges::Parse(rows.empty() ? "" : rows[0].Text(0)));
-  if (!offered.Contains(port)) {
-    return Fail(Code::kConflict,
-                "port {} cannot be public (ports that the nodes offer: {}). An administrator can "
-                "set them with sf-node setup --publish",
-                port, offered.empty() ? "none" : offered.Text());
-  }
-  const auto granted = TRY(PortRanges::Parse(rows[0].Text(1)));
-  if (owner != kSystemNamespace && !granted.Contains(port)) {
-    return Fail(Code::kForbidden,
-                "port {} is not granted to namespace {} (granted ports: {}). An administrator can "
-                "grant it with sf namespace public-ports",
-                port, owner, granted.empty() ? "none" : granted.Text());
-  }
-  TRY(LockNetwork(session, kFloatingNetwork));
-  const auto taken = TRY(
-      session.Query("SELECT 1 FROM interfaces WHERE live = 1 AND CONCAT(' ', published) LIKE ? "
-                    "UNION ALL SELECT 1 FROM instance_groups WHERE CONCAT(' ', published) LIKE ?",
-                    fmt::format("% {}=%", port), fmt::format("% {}=%", port)));
-  if (taken.empty()) return {};
-  return Because(
-      Reason::kAddressInUse,
-      Fail(Code::kConflict, "public port {} is already in use by another instance or group", port));
+Result<void> CheckMayPublish(Session& session, const NamespaceId& owner, const PublishedPort& port,
+                             bool in_cluster) {
+  if (port.is_public) return CheckMayBePublic(session, owner, port.range());
+  // Without a grant, one range could take the ports of all other tenants.
+  if (in_cluster && !port.range().is_single()) return CheckIsGranted(session, owner, port.range());
+  return {};
 }
 
 Result<void> ClaimGroupPorts(Session& session, const Group& group,
@@ -228,17 +255,15 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PortSpec& want
                   network.provide_nat ? "address" : "NAT in its network (provide_nat)");
     }
     TRY(CheckPortsAreFree(session, interface.network, {port}, in_cluster));
-    if (port.is_public) {
-      const auto owner =
-          TRY(session.Query("SELECT namespace FROM instances WHERE uuid = ?", interface.instance));
-      TRY(CheckMayBePublic(session, NamespaceId(owner.at(0).Text(0)), port.port));
-    }
+    const auto owner =
+        TRY(session.Query("SELECT namespace FROM instances WHERE uuid = ?", interface.instance));
+    TRY(CheckMayPublish(session, NamespaceId(owner.at(0).Text(0)), port, in_cluster));
     published.push_back(port);
     return record(PublishedEvent(interface.instance, port));
   });
 }
 
-Result<void> InterfaceStore::Unpublish(const InterfaceId& id, int port, Protocol protocol) {
+Result<void> InterfaceStore::Unpublish(const InterfaceId& id, PortRange port, Protocol protocol) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Interface interface = TRY(LockInterface(session, id));
     TRY(ClosePort(interface.published, port, protocol));

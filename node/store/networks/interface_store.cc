@@ -16,6 +16,7 @@
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
 #include "node/store/nodes/upgrade.h"
+#include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
 #include "node/types/error.h"
@@ -33,17 +34,20 @@ std::string RandomMac() {
   return fmt::format("02:00:00:{:.2}:{:.2}:{:.2}", random, random.substr(2), random.substr(4));
 }
 
-/// Returns the column `open_ports`. 0.6.0 would misread a protocol there.
-Result<std::string> ColumnFor(Session& session, const AdmittedPorts& ports) {
-  const auto has_both = [](const OpenPort& port) { return port.protocol == Protocol::kBoth; };
-  if (!std::ranges::all_of(ports, has_both)) TRY(CheckAllUpgraded(session));
+Result<std::string> ToColumn(Session& session, const AdmittedPorts& ports) {
+  if (HasRange(ports)) TRY(CheckAllUpgraded(session));
   return ToString(ports, " ");
+}
+
+std::string ToColumn(const Sources& from) {
+  return fmt::to_string(fmt::join(from.netblocks(), " "));
 }
 
 /// Uses the given MAC address, or if it is empty a random one that is free in the network.
 Result<void> InsertInterface(Session& session, const LockedNetwork& network, Interface& interface,
                              const std::string& mac) {
-  const std::string open_ports = TRY(ColumnFor(session, interface.open_ports));
+  interface.is_mac_chosen = !mac.empty();
+  const std::string ports = TRY(ToColumn(session, interface.open_ports));
   for (int attempt = 1;; ++attempt) {
     interface.mac = mac.empty() ? RandomMac() : mac;
     if (network.lan) {
@@ -54,10 +58,11 @@ Result<void> InsertInterface(Session& session, const LockedNetwork& network, Int
     }
     const auto inserted = session.Execute(
         "INSERT INTO interfaces (uuid, network_uuid, instance_uuid, position, mac, ipv4, floating,"
-        " open_ports, model, state, metadata, updated_at)"
-        " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
+        " open_ports, floating_from, model, mac_chosen, state, metadata, updated_at)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
         interface.uuid, interface.network, interface.instance, interface.order, interface.mac,
-        interface.ipv4, interface.floating, open_ports, interface.model);
+        interface.ipv4, interface.floating, ports, ToColumn(interface.floating_from),
+        interface.model, interface.is_mac_chosen);
     if (inserted) return {};
     if (inserted.error().code != Code::kConflict) return std::unexpected(inserted.error());
     if (!mac.empty() || attempt == kMacAttempts) {
@@ -101,6 +106,7 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
     TRY(CheckFloats(network));
     made.floating = TRY(TakeFloatingAddress(session, made.uuid.value));
     made.open_ports = spec.open_ports.value_or(AdmittedPorts());
+    made.floating_from = spec.floating_from.value_or(Sources::All());
   }
   TRY(InsertInterface(session, network, made, spec.mac));
   return made;
@@ -126,11 +132,11 @@ Result<void> CheckAddressLimit(Session& session, const InstanceId& instance) {
 Result<void> SetFloating(Session& session, const InterfaceId& id, const std::string& address,
                          const AdmittedPorts& open_ports = {},
                          const Sources& from = Sources::All()) {
-  const std::string ports = TRY(ColumnFor(session, open_ports));
+  const std::string ports = TRY(ToColumn(session, open_ports));
   TRY(
       session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, floating_from = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      address, ports, fmt::to_string(fmt::join(from.netblocks(), " ")), id));
+                      address, ports, ToColumn(from), id));
   return {};
 }
 
@@ -157,7 +163,7 @@ Result<void> LimitFloating(Session& session, EventStore& events, const Interface
 }  // namespace
 
 Result<Interface> LockInterface(Session& session, const InterfaceId& id) {
-  TRY(session.Query("SELECT 1 FROM interfaces WHERE uuid = ? FOR UPDATE", id));
+  TRY(LockRow(session, kInterfaceRows, id));
   auto found = TRY(SelectInterfaces(session, "WHERE f.uuid = ?", {id.value}));
   if (found.empty()) return Fail(Code::kNotFound, "interface {} not found", id);
   return std::move(found.front());
@@ -209,21 +215,24 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
   if (spec.floating && interface.floating.empty()) {
     TRY(CheckFloats(network));
     const std::string address = TRY(TakeFloatingAddress(session, id.value));
-    TRY(SetFloating(session, id, address, spec.open_ports.value_or(AdmittedPorts())));
-  } else if (spec.floating && spec.open_ports && spec.open_ports != interface.open_ports) {
-    TRY(SetFloating(session, id, interface.floating, *spec.open_ports, interface.floating_from));
-  } else if (!spec.floating &&
-             !TRY(session.Query("SELECT 1 FROM interfaces WHERE uuid = ? AND floats_for_group", id))
+    TRY(SetFloating(session, id, address, spec.open_ports.value_or(AdmittedPorts()),
+                    spec.floating_from.value_or(Sources::All())));
+  } else if (spec.floating) {
+    TRY(SetFloating(session, id, interface.floating, spec.open_ports.value_or(interface.open_ports),
+                    spec.floating_from.value_or(interface.floating_from)));
+  } else if (!TRY(session.Query("SELECT 1 FROM interfaces WHERE uuid = ? AND floats_for_group", id))
                   .empty()) {
     TRY(session.Execute(kFree, id, kFloatingNetwork));
     TRY(SetFloating(session, id, ""));
   }
+  const bool has_new_mac = !spec.mac.empty() && spec.mac != interface.mac;
   const auto changed = session.Execute(
       "UPDATE interfaces SET instance_uuid = ?, position = ?, ipv4 = ?, mac = ?, model = ?,"
+      " mac_chosen = mac_chosen OR ?,"
       " state = 'created', floats_for_group = FALSE, version = version + 1,"
       " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-      to, interface.order, interface.ipv4, spec.mac.empty() ? interface.mac : spec.mac, spec.model,
-      id);
+      to, interface.order, interface.ipv4, has_new_mac ? spec.mac : interface.mac, spec.model,
+      has_new_mac, id);
   if (changed) return LockInterface(session, id);
   if (changed.error().code != Code::kConflict) return std::unexpected(changed.error());
   return Because(
@@ -292,19 +301,24 @@ Result<Interface> InterfaceStore::Find(const InterfaceId& id) const {
 }
 
 Result<void> InterfaceStore::LockAll(const InstanceId& instance) {
-  TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? FOR UPDATE", instance));
-  return {};
+  return LockRow(database_, kInstanceRows, instance);
 }
 
 Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec& spec) {
   return database_.Transaction<Interface>([&](Session& session) -> Result<Interface> {
+    TRY(LockRow(session, kInstanceRows, id));
     const auto rows =
-        TRY(session.Query("SELECT namespace, state FROM instances WHERE uuid = ? FOR UPDATE", id));
+        TRY(session.Query("SELECT namespace, state, EXISTS (SELECT 1 FROM reservations r WHERE "
+                          "r.instance_uuid = i.uuid) FROM instances i WHERE uuid = ?",
+                          id));
     if (rows.empty()) return Fail(Code::kNotFound, "instance {} not found", id);
     if (rows[0].Text(1) != "created") {
       return Because(rows[0].Text(1) == "error" ? Reason::kInError : Reason::kNotReady,
                      Fail(Code::kNotReady, "instance {} is {}", id, rows[0].Text(1)));
     }
+    if (rows[0].Integer(2) != 0)
+      return Because(Reason::kLocked,
+                     Fail(Code::kConflict, "instance {} is being resized or moved", id));
     Instance instance;
     instance.uuid = id;
     instance.spec.name_space = NamespaceId(rows[0].Text(0));

@@ -62,7 +62,8 @@ class InterfaceStore {
   /// kMaxPorts, or its network no NAT.
   Result<void> Publish(const InterfaceId& id, const PortSpec& wanted, bool in_cluster);
   /// Closes it. kNotFound if it does not lead here.
-  Result<void> Unpublish(const InterfaceId& id, int port, Protocol protocol = Protocol::kBoth);
+  Result<void> Unpublish(const InterfaceId& id, PortRange port,
+                         Protocol protocol = Protocol::kBoth);
 
  private:
   Database& database_;
@@ -75,27 +76,31 @@ class InterfaceStore {
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
 
-/// The column `published`: "443:8443 53=53/udp 22:22,192.0.2.0/24,2001:db8::/32". A public port has
-/// "=". In rows of 0.6.0 with a "|", only the column `published_from` has the sources.
+/// The column `published`: "443:8443 53=53/udp 80-89:80-89 22:22,192.0.2.0/24,2001:db8::/32". A
+/// public port has "=". In rows of 0.6.0 with a "|", only the column `published_from` has the
+/// sources.
 std::string ToText(const std::vector<PublishedPort>& published);
+/// Returns that text, or kConflict if a node that still runs could not read it.
+Result<std::string> ToColumn(Session& session, const std::vector<PublishedPort>& published);
 std::vector<PublishedPort> ParsePublished(const std::string& text);
 NewEvent PublishedEvent(const EventObject& owner, const PublishedPort& port);
-NewEvent UnpublishedEvent(const EventObject& owner, int port, Protocol protocol);
+NewEvent UnpublishedEvent(const EventObject& owner, PortRange port, Protocol protocol);
 
 /// If a port of `published` forwards like `port`, replaces it, and returns the event for `owner`.
 std::optional<NewEvent> ChangeInPlace(const EventObject& owner,
                                       std::vector<PublishedPort>& published,
                                       const PublishedPort& port);
-/// Closes `protocol` of `port` in `published`. kNotFound if it is not open.
-Result<void> ClosePort(std::vector<PublishedPort>& published, int port, Protocol protocol);
-/// Call it before `published` is stored, because 0.6.0 would misread a protocol.
-Result<void> CheckNodesKnowProtocols(Session& session, const std::vector<PublishedPort>& published);
+/// Closes `protocol` of `port` in `published`. kNotFound if it is not open, kConflict if it is only
+/// a part of a range.
+Result<void> ClosePort(std::vector<PublishedPort>& published, PortRange port, Protocol protocol);
 /// Removes the port that forwards like `port` but is not public. Returns whether there was one.
 bool EraseUnlessPublic(std::vector<PublishedPort>& published, const PublishedPort& port);
 
-/// An error unless the nodes offer the port, `owner` is granted it, and it is public for nobody.
-/// It stays free until the transaction ends. Lock the owner's networks before.
-Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port);
+/// kForbidden unless `owner` is granted a public port or, `in_cluster`, a range. A public port must
+/// also be offered by the nodes, and free. It stays free until the transaction ends. Lock the
+/// owner's networks before.
+Result<void> CheckMayPublish(Session& session, const NamespaceId& owner, const PublishedPort& port,
+                             bool in_cluster);
 
 /// Reserves the published ports of `group` in the first network of `interfaces` that has NAT.
 /// kInvalid if there is none. kConflict if others have published a port there, in the network of a

@@ -123,7 +123,6 @@ Result<void> CheckFloatingChange(Session& session, const Netblock& old, const Ne
 /// for jobs takes the last one, so that the addresses of others do not depend on whether it exists.
 Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
   constexpr int kMost = 32 * 256;
-  TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", wanted.name_space));
   std::vector<Netblock> used;
   for (const Row& row : TRY(session.Query(
            "SELECT netblock, name = ? AND state = 'created' FROM networks WHERE state <> 'deleted'"
@@ -239,8 +238,8 @@ Result<void> NetworkStore::EnsureFloating(const Netblock& netblock,
 Result<Network> NetworkStore::Create(const Network& wanted, NetworkOrigin origin) {
   return database_.Transaction<Network>([&](Session& session) -> Result<Network> {
     Network made = wanted;
-    if (made.netblock == Netblock()) made.netblock = TRY(PickNetblock(session, made));
     const Limits limits = TRY(LockNamespace(session, made.name_space));
+    if (made.netblock == Netblock()) made.netblock = TRY(PickNetblock(session, made));
     TRY(CheckNotFloating(session, made.netblock));
     if (origin != NetworkOrigin::kJobs) {
       TRY(CheckLimits(session, made.name_space, limits,
@@ -492,13 +491,8 @@ Result<std::int64_t> NetworkStore::Reap(double age_s, int limit) {
                           " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
                           age_s, limit));
   for (const Row& row : rows) {
-    TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
-      // Older releases do not delete them with the network.
-      TRY(DeleteDnsRecords(session, NetworkId(row.Text(0))));
-      TRY(session.Execute("DELETE FROM networks WHERE uuid = ? AND state = 'deleted'",
+    TRY(database_.Execute("DELETE FROM networks WHERE uuid = ? AND state = 'deleted'",
                           row.Text(0)));
-      return {};
-    }));
   }
   return static_cast<std::int64_t>(rows.size());
 }

@@ -32,8 +32,10 @@ inline constexpr const char* kDefaultReach = "default_reach";
 inline constexpr const char* kDatabaseClients = "database_clients";
 /// The setting with SharedSecrets::rotation.
 inline constexpr const char* kRotation = "rotation";
-/// The setting with notify::Targets. It is empty after `sf-node notify --off`.
+/// The setting with notify::Targets.
 inline constexpr const char* kNotifications = "notifications";
+/// The value of kNotifications or kBackupSchedule after `--off`. An empty one gets a notice.
+inline constexpr const char* kDeclined = "off";
 /// After a recovery, this setting lists the floating addresses that the cluster does not use,
 /// because another host answers for them. It is kAllAddresses until they have been probed.
 inline constexpr const char* kHeldAddresses = "held_addresses";

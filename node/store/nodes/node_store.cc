@@ -9,8 +9,11 @@
 #include "node/store/images/blob_copy_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/kept_disks_store.h"
 #include "node/store/nodes/cluster_store.h"
+#include "node/store/nodes/node_subnets.h"
 #include "node/store/nodes/role_store.h"
+#include "node/store/row_lock.h"
 #include "node/store/schema.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -28,17 +31,27 @@ std::string SelectNodes(bool with_use) {
   return fmt::format(
       "SELECT{}, {} FROM nodes n {}"
       " WHERE n.state <> 'deleted' AND (? = '' OR n.name = ?) GROUP BY n.name ORDER BY n.name",
-      with_use ? RoomTaken(kOverhead) + "," + SumOfCpusAndMemory(kIsReleased, kOverhead)
-               : " 0, 0, 0, 0, 0",
+      with_use ? RoomTaken(kOverhead) + "," + SumOfCpusAndMemory(kIsReleased, kOverhead) +
+                     SumsOfReservations({"cpus", "memory_mb", "disk_gb"}, "r.node = n.name")
+               : " 0, 0, 0, 0, 0, 0, 0, 0",
       ColumnsOf<NodeRecord>("n"),
       with_use ? fmt::format("LEFT JOIN instances i ON i.node = n.name AND {}", kTakesRoom) : "");
 }
 
 Result<NodeRecord> ToNode(const Row& row) {
-  NodeRecord node = TRY(ReadRecord<NodeRecord>(row, 5));
+  NodeRecord node = TRY(ReadRecord<NodeRecord>(row, 8));
   node.used = {row.Integer(0), row.Integer(1), row.Integer(2)};
   node.released = {row.Integer(3), row.Integer(4)};
+  node.used += {row.Integer(5), row.Integer(6), row.Integer(7)};
   return node;
+}
+
+Result<std::vector<NodeRecord>> ListNodes(Database& database, bool with_use) {
+  const auto rows = TRY(database.Query(SelectNodes(with_use), "", ""));
+  std::vector<NodeRecord> nodes;
+  nodes.reserve(rows.size());
+  for (const Row& row : rows) nodes.push_back(TRY(ToNode(row)));
+  return nodes;
 }
 
 Result<void> CheckNameIsFree(Session& session, const NodeRecord& node) {
@@ -82,7 +95,8 @@ Result<void> ClaimStorage(Session& session, const NodeId& node, const std::strin
   return {};
 }
 
-/// Writes what may change while the node runs.
+/// Writes what may change while the node runs. Only Register() ends the NULL of public_subnets: see
+/// KeepSubnetsReachable().
 Result<void> Report(auto& database, const NodeRecord& node) {
   const auto changed = TRY(database.Execute(
       "UPDATE nodes SET heartbeat = UNIX_TIMESTAMP(NOW(6)), cpu_limit = ?, memory_limit_mb = ?,"
@@ -90,15 +104,38 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       "mesh_stage = ?,"
       " mesh_problem = LEFT(?, 1024), public_ip = ?, hardware = ?, undo_seconds = ?,"
       " public_url = ?, rotation = ?, public_ip6 = ?, addresses4 = ?, addresses6 = ?,"
-      " replica_has_space = ?,"
+      " public_subnets = IF(public_subnets IS NULL, NULL, ?), replica_has_space = ?,"
       " knows_schema = ?, knew_at = heartbeat WHERE name = ? AND state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
       node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
       ToString(node.hardware), node.undo_s, node.public_url, node.rotation, node.public_ip6,
       fmt::to_string(fmt::join(node.addresses4, " ")),
-      fmt::to_string(fmt::join(node.addresses6, " ")), node.replica_has_space, NewestStep(),
+      fmt::to_string(fmt::join(node.addresses6, " ")),
+      fmt::to_string(fmt::join(node.public_subnets, " ")), node.replica_has_space, NewestStep(),
       node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
+  return {};
+}
+
+/// Returns the number of instances that were not in error yet.
+Result<std::int64_t> LoseInstances(Session& session, EventStore& events, const NodeId& node,
+                                   const std::string& message) {
+  const auto instances =
+      TRY(session.Query("SELECT uuid FROM instances WHERE node = ?"
+                        " AND state IN ('initial', 'creating', 'created') FOR UPDATE",
+                        node));
+  for (const Row& row : instances) {
+    TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kLose, message));
+    TRY(events.Add(session,
+                   {Action::kInstanceFailed, InstanceId(row.Text(0)), {{"error", message}}}));
+  }
+  return std::ssize(instances);
+}
+
+Result<void> StopWaitingFor(Session& session, const NodeId& node) {
+  TRY(session.Execute(
+      "UPDATE instances SET waits_for_node = '', version = version + 1 WHERE waits_for_node = ?",
+      node));
   return {};
 }
 
@@ -119,9 +156,7 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
            "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait'", node))) {
     TRY(AddTombstone(session, row.Text(0)));
   }
-  TRY(session.Execute(
-      "UPDATE instances SET waits_for_node = '', version = version + 1 WHERE waits_for_node = ?",
-      node));
+  TRY(StopWaitingFor(session, node));
   const auto instances = TRY(session.Query(
       "SELECT uuid FROM instances WHERE node = ? AND state <> 'deleted' ORDER BY uuid FOR UPDATE",
       node));
@@ -130,6 +165,7 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
     TRY(EndInstance(session, events, InstanceId(row.Text(0)), Action::kInstanceDeleted,
                     {{"node", node.value}}));
   }
+  TRY(WithdrawKeptDisks(session, events, {.node = node}, "their node was deleted"));
   TRY(
       session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
                       " error_message = ?, fetch_node = '', version = version + 1,"
@@ -154,6 +190,7 @@ Result<void> NodeStore::Register(const NodeRecord& node, const std::string& stor
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(ClaimStorage(session, node.name, storage_id));
     TRY(CheckNameIsFree(session, node));
+    TRY(KeepSubnetsReachable(session, events_, node));
     // Its join has admitted the address that it had then. Another machine may get that one.
     for (const Row& old :
          TRY(session.Query("SELECT ip FROM nodes WHERE name = ? AND ip <> ? AND state <> 'deleted'",
@@ -167,6 +204,7 @@ Result<void> NodeStore::Register(const NodeRecord& node, const std::string& stor
         " software = VALUES(software), state = 'created', gossip_port = VALUES(gossip_port), pid = "
         "VALUES(pid)",
         node.name, node.ip, node.fqdn, node.zone, node.release, node.gossip_port, ::getpid()));
+    TRY(session.Execute("UPDATE nodes SET public_subnets = '' WHERE name = ?", node.name));
     TRY(Report(session, node));
     return events_.Add(
         session, {Action::kNodeStarted, node.name, {{"release", node.release}, {"ip", node.ip}}});
@@ -209,7 +247,11 @@ Result<void> NodeStore::SetDrained(const NodeId& node, bool drained) {
 }
 
 Result<std::vector<NodeRecord>> NodeStore::List() const {
-  return SelectNodes(database_, /*with_use=*/true);
+  return ListNodes(database_, /*with_use=*/true);
+}
+
+Result<std::vector<NodeRecord>> NodeStore::ListWithoutUse() const {
+  return ListNodes(database_, /*with_use=*/false);
 }
 
 Result<std::vector<NodeId>> NodeStore::ListDeleted() const {
@@ -217,14 +259,6 @@ Result<std::vector<NodeId>> NodeStore::ListDeleted() const {
   for (const Row& row : TRY(database_.Query("SELECT name FROM nodes WHERE state = 'deleted'")))
     names.emplace_back(row.Text(0));
   return names;
-}
-
-Result<std::vector<NodeRecord>> SelectNodes(Database& database, bool with_use) {
-  const auto rows = TRY(database.Query(SelectNodes(with_use), "", ""));
-  std::vector<NodeRecord> nodes;
-  nodes.reserve(rows.size());
-  for (const Row& row : rows) nodes.push_back(TRY(ToNode(row)));
-  return nodes;
 }
 
 Result<NodeRecord> NodeStore::Find(const NodeId& node) const {
@@ -248,17 +282,10 @@ Result<std::int64_t> NodeStore::DeclareLost(const NodeId& node, double silence_s
       return Fail(Code::kConflict, "node {} is not lost, or not for {} to say in term {}", node,
                   holder, term);
     }
+    TRY(LockRow(session, kNodeRows, node));
     const std::string message =
         fmt::format("node {} lost: it has been silent for {:.0f} s", node, lost[0].Real(0));
-    const auto instances =
-        TRY(session.Query("SELECT uuid FROM instances WHERE node = ?"
-                          " AND state IN ('initial', 'creating', 'created') FOR UPDATE",
-                          node));
-    for (const Row& row : instances) {
-      TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kLose, message));
-      TRY(events_.Add(session,
-                      {Action::kInstanceFailed, InstanceId(row.Text(0)), {{"error", message}}}));
-    }
+    const std::int64_t count = TRY(LoseInstances(session, events_, node, message));
     // Another member takes their place, which need not wait for the node.
     const auto leaving = TRY(session.Query(
         "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait' AND group_uuid <> ''"
@@ -269,11 +296,29 @@ Result<std::int64_t> NodeStore::DeclareLost(const NodeId& node, double silence_s
                       {{"reason", message}}));
       TRY(AddTombstone(session, row.Text(0)));
     }
-    const auto count = static_cast<std::int64_t>(instances.size());
     if (count > 0)
       TRY(events_.Add(session,
                       {Action::kNodeLost, node, {{"reason", message}, {"instances", count}}}));
     return count;
+  });
+}
+
+Result<void> NodeStore::RecordMachineOff(const NodeId& node) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockRow(session, kNodeRows, node));
+    const auto alive = TRY(session.Query(
+        "SELECT UNIX_TIMESTAMP(NOW(6)) - heartbeat FROM nodes WHERE name = ?"
+        " AND state IN ('created', 'stopping') AND heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?"
+        " AND NOT EXISTS (SELECT 1 FROM instances WHERE node = ? AND lost_from <> '')",
+        node, kMaxNodeSilence, node));
+    if (!alive.empty()) {
+      return Fail(Code::kNotReady,
+                  "node {} sent a heartbeat {:.0f} s ago; it can be recovered after {:.0f} s", node,
+                  alive[0].Real(0), kMaxNodeSilence);
+    }
+    TRY(LoseInstances(session, events_, node,
+                      fmt::format("node {} lost: its machine is off", node)));
+    return StopWaitingFor(session, node);
   });
 }
 
@@ -309,6 +354,7 @@ Result<void> NodeStore::Retire(const NodeId& node, std::chrono::seconds lost_gra
         "SELECT name, state <> 'stopped' AND heartbeat < UNIX_TIMESTAMP(NOW(6)) - ? FROM nodes"
         " ORDER BY name FOR UPDATE",
         static_cast<double>(lost_grace.count())));
+    for (const Row& row : rows) TRY(LockRow(session, kNodeRows, row.Text(0)));
     const bool is_lost = std::ranges::any_of(
         rows, [&](const Row& row) { return row.Text(0) == node.value && row.Integer(1) != 0; });
     if (!is_lost) TRY(CheckHasNoLastCopy(session, node));

@@ -41,6 +41,8 @@ class NodeStore {
   Result<void> SetDrained(const NodeId& node, bool drained);
   /// All nodes except deleted ones, by name, with what their instances use.
   Result<std::vector<NodeRecord>> List() const;
+  /// Does the same, but leaves out that use, which takes a query of all instances.
+  Result<std::vector<NodeRecord>> ListWithoutUse() const;
   Result<std::vector<NodeId>> ListDeleted() const;
   Result<NodeRecord> Find(const NodeId& node) const;
   /// Puts the instances of `node` in error, because it was silent for `silence_s`, and returns
@@ -48,6 +50,9 @@ class NodeStore {
   /// `holder` has it in `term`. Also kConflict if the node has sent a heartbeat or has stopped.
   Result<std::int64_t> DeclareLost(const NodeId& node, double silence_s, const NodeId& holder,
                                    std::uint64_t term);
+  /// Its instances are lost at an administrator's word, and no successor waits for it any more.
+  /// kNotReady if it has just sent a heartbeat.
+  Result<void> RecordMachineOff(const NodeId& node);
   /// Sets the state of a node that could not do it when it stopped. Does nothing if it has sent a
   /// heartbeat within `silence_s`.
   Result<void> RecordStop(const NodeId& node, double silence_s);
@@ -66,9 +71,5 @@ class NodeStore {
   Database& database_;
   EventStore& events_;
 };
-
-/// All nodes except deleted ones, by name. `with_use`: with the resources that their instances use,
-/// which takes a query of all instances.
-Result<std::vector<NodeRecord>> SelectNodes(Database& database, bool with_use);
 
 }  // namespace sf::store

@@ -72,10 +72,9 @@ inline constexpr auto kSettings = [] {
       // Without it, each node stays as it is. An earlier stage would undo a later encryption.
       {"mesh_encryption", Saved(&C::mesh_encryption), kBackupIfFinished, kDropped},
 
-      // A restore must not end scheduled backups or notifications. A recovery drill must not feed
-      // the heartbeat of the real cluster.
+      // A restore must not end scheduled backups or notifications.
       {"backup_schedule", Saved(&C::backup_schedule), kClusterOrBackup, kKept},
-      {"notifications", Saved(&C::notifications), kClusterOrBackup, kDropped},
+      {"notifications", Saved(&C::notifications), kClusterOrBackup, kKept},
 
       // A restore must not bring back a provider that was replaced or turned off.
       {"sso", Saved(&C::sso), kClusterOrBackup, kKept},
@@ -92,6 +91,7 @@ inline constexpr auto kSettings = [] {
 
       // These describe the present clocks and the present LAN.
       {"expiry_pause", Cached(&C::expiry_pause), kCluster, kDropped},
+      {"clock_confirmed_at", kUncached, kCluster, kDropped},
       {"held_addresses", Saved(&C::held_addresses), kCluster, kDropped},
 
       {"database_hosts", Cached(&C::database_hosts), kServer, kDropped},

@@ -3,7 +3,6 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -16,32 +15,20 @@
 namespace sf::store {
 namespace {
 
-struct EarlierNode {
-  std::string name;
-  std::string release;
-  bool is_running = false;
-
-  bool IsOutdated() const { return IsOlderRelease(release, kPreviousVersion); }
-};
-
-Result<std::vector<EarlierNode>> SelectEarlierNodes(Session& session) {
-  std::vector<EarlierNode> nodes;
-  const auto rows = session.Query(
-      "SELECT name, software, state <> 'stopped' AND ABS(UNIX_TIMESTAMP(NOW(6)) - heartbeat) <= ?"
-      " FROM nodes WHERE state <> 'deleted' ORDER BY name",
+/// Returns the names of the running nodes, each with its release.
+Result<std::vector<Row>> SelectRunningNodes(Session& session) {
+  auto rows = session.Query(
+      "SELECT name, software FROM nodes WHERE state NOT IN ('stopped', 'deleted')"
+      " AND ABS(UNIX_TIMESTAMP(NOW(6)) - heartbeat) <= ? ORDER BY name",
       kNodeLivesFor);
-  if (!rows && Session::Connection::Of(session).last_failure == Failure::kNoTable) return nodes;
-  if (!rows) return std::unexpected(rows.error());
-  for (const Row& row : *rows) {
-    if (IsOlderRelease(row.Text(1), ThisVersion()))
-      nodes.push_back({row.Text(0), row.Text(1), row.Integer(2) != 0});
-  }
-  return nodes;
+  if (!rows && Session::Connection::Of(session).last_failure == Failure::kNoTable)
+    return std::vector<Row>();
+  return rows;
 }
 
-Result<void> ExcludeEarlierReleases(Session& session) {
+Result<void> ExcludeLimitsBelow(Session& session, int limit) {
   TRY(session.Execute("INSERT IGNORE INTO schema_version VALUES (?, UNIX_TIMESTAMP(NOW(6)))",
-                      kVersionLimit));
+                      limit));
   return {};
 }
 
@@ -53,7 +40,7 @@ Result<void> CheckAllUpgraded(Session& session) {
            "SELECT name FROM nodes WHERE state <> 'deleted' AND knows_schema < ? ORDER BY name",
            NewestStep())))
     names.push_back(row.Text(0));
-  if (names.empty()) return ExcludeEarlierReleases(session);
+  if (names.empty()) return ExcludeLimitsBelow(session, kVersionLimit);
   return Because(Reason::kUpgradeNeeded,
                  Fail(Code::kConflict,
                       "this change must wait for the upgrade of these nodes: {}. Upgrade them, or "
@@ -62,15 +49,12 @@ Result<void> CheckAllUpgraded(Session& session) {
 }
 
 Result<void> CheckNoOutdatedNodeRuns(Database& database, const NodeId& self) {
-  const auto nodes = TRY(database.OnOneConnection<std::vector<EarlierNode>>(SelectEarlierNodes));
-  // An outdated node that is off counts, too: its exclusion would also exclude the running ones.
-  const bool is_rolling = std::ranges::any_of(
-      nodes, [&](const EarlierNode& node) { return node.is_running && node.name != self.value; });
   std::vector<std::string> outdated;
-  for (const EarlierNode& node : nodes) {
-    if (node.IsOutdated()) outdated.push_back(fmt::format("{} ({})", node.name, node.release));
+  for (const Row& node : TRY(database.OnOneConnection<std::vector<Row>>(SelectRunningNodes))) {
+    if (node.Text(0) != self.value && IsOlderRelease(node.Text(1), kPreviousVersion))
+      outdated.push_back(fmt::format("{} ({})", node.Text(0), node.Text(1)));
   }
-  if (!is_rolling || outdated.empty()) return {};
+  if (outdated.empty()) return {};
   return Fail(Code::kConflict,
               "release {} cannot run beside nodes older than {}: {}. Stop sf-node on all nodes, "
               "install the new package on each, and then start them. Guests keep running; see "
@@ -78,12 +62,9 @@ Result<void> CheckNoOutdatedNodeRuns(Database& database, const NodeId& self) {
               ThisVersion(), kPreviousVersion, fmt::to_string(fmt::join(outdated, ", ")));
 }
 
-Result<void> ExcludeOutdatedNodes(Database& database) {
-  return database.Transaction<void>([](Session& session) -> Result<void> {
-    const auto nodes = TRY(SelectEarlierNodes(session));
-    if (std::ranges::none_of(nodes, &EarlierNode::IsOutdated)) return {};
-    return ExcludeEarlierReleases(session);
-  });
+Result<void> ExcludeOutdatedReleases(Database& database) {
+  return database.Transaction<void>(
+      [](Session& session) { return ExcludeLimitsBelow(session, kVersionLimit - 1); });
 }
 
 }  // namespace sf::store

@@ -13,13 +13,12 @@ namespace sf::store {
 /// keeps all earlier releases from starting. The next release deletes these calls.
 Result<void> CheckAllUpgraded(Session& session);
 
-/// Returns kConflict, with the steps of a stopped upgrade, if a node has a release before the
-/// previous one, while a daemon other than `self` runs any earlier release. Works with every
-/// schema, and with an empty database.
+/// Returns kConflict, with the steps of a stopped upgrade, if a daemon other than `self` runs a
+/// release before the previous one. Works with every schema, and with an empty database.
 Result<void> CheckNoOutdatedNodeRuns(Database& database, const NodeId& self);
 
-/// Keeps all earlier releases from starting, if a node last ran one before the previous release. It
-/// may be off during the upgrade, and would then ignore the cluster's rules. Needs today's schema.
-Result<void> ExcludeOutdatedNodes(Database& database);
+/// Keeps the releases before the previous one from starting, because no call of CheckAllUpgraded()
+/// guards what they would misread. Needs today's schema.
+Result<void> ExcludeOutdatedReleases(Database& database);
 
 }  // namespace sf::store

@@ -291,8 +291,20 @@ sql::PreparedStatement& Session::Connection::Prepare(std::string_view sql) {
     prepared_.push_front(
         {std::string(sql), std::unique_ptr<sql::PreparedStatement>(
                                Live().prepareStatement(sql::SQLString(sql.data(), sql.size())))});
+    if (in_transaction_ && options_.hosts.size() > 1) CheckTransactionIsOpen();
   }
   return *prepared_.front().statement;
+}
+
+// If another Galera server wins a conflict while MariaDB prepares or closes a statement, MariaDB
+// may roll back without an error. Each later statement would then commit by itself.
+void Session::Connection::CheckTransactionIsOpen() {
+  constexpr int kDeadlock = 1213;
+  const std::unique_ptr<sql::Statement> plain(Live().createStatement());
+  const std::unique_ptr<sql::ResultSet> open(
+      plain->executeQuery("SELECT 1 FROM DUAL /*M! WHERE @@in_transaction */"));
+  if (!open->next())
+    throw sql::SQLException("a conflict has ended the transaction", "40001", kDeadlock);
 }
 
 void Session::Connection::Bind(sql::PreparedStatement& statement,

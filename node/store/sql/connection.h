@@ -76,6 +76,7 @@ class Session::Connection {
   Result<std::int64_t> Execute(std::string_view sql, const std::vector<Parameter>& values);
   Result<std::vector<Row>> Query(std::string_view sql, const std::vector<Parameter>& values);
   Result<void> Script(std::string_view statement);
+  bool in_transaction() const { return in_transaction_; }
   Result<void> Begin();
   Result<void> Commit();
   void Rollback();
@@ -99,6 +100,7 @@ class Session::Connection {
   /// Throws if the connection was lost, because the caller may have ignored the previous error.
   sql::Connection& Live() const;
   sql::PreparedStatement& Prepare(std::string_view sql);
+  void CheckTransactionIsOpen();  ///< Throws the error of a deadlock if not.
   static void Bind(sql::PreparedStatement& statement, const std::vector<Parameter>& values);
 
   template <class T>

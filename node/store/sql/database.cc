@@ -71,7 +71,7 @@ Result<std::vector<Row>> Session::QueryBound(std::string_view sql,
 }
 Result<void> Session::ExecuteScript(std::string_view statement) {
   TRY(connection_.CheckBeforeChange());
-  connection_.may_have_changed = true;
+  if (!connection_.in_transaction()) connection_.may_have_changed = true;
   connection_.may_have_committed = true;
   return connection_.Script(statement);
 }
@@ -468,11 +468,12 @@ Result<void> Database::CheckEnclosing() const {
 // by itself. So none is sent, and the owner of that transaction begins again.
 Result<void> Database::AttemptNested(Mode mode, const std::function<Result<void>(Session&)>& body) {
   TRY(CheckEnclosing());
-  if (mode == Mode::kSingle) return body(*enclosing_);
   Session::Connection& connection = Session::Connection::Of(*enclosing_);
+  Session session(connection, rehearses_);
+  if (mode == Mode::kSingle) return body(session);
   const std::string savepoint = fmt::format("SAVEPOINT level_{}", depth_);
   TRY(connection.Script(savepoint));
-  auto done = body(*enclosing_);
+  auto done = body(session);
   if (done || !CheckEnclosing()) return done;
   if (!connection.Script("ROLLBACK TO " + savepoint)) connection.last_failure = Failure::kDeadlock;
   return done;

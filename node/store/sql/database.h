@@ -70,7 +70,11 @@ class Session {
  public:
   class Connection;
 
-  explicit Session(Connection& connection) : connection_(connection) {}
+  explicit Session(Connection& connection, bool rehearses = false)
+      : connection_(connection), rehearses_(rehearses) {}
+
+  /// Whether all changes will be rolled back.
+  bool rehearses() const { return rehearses_; }
 
   template <class... Values>
   Result<std::int64_t> Execute(std::string_view sql, Values&&... values) {
@@ -85,10 +89,10 @@ class Session {
   /// counted.
   Result<std::int64_t> ExecuteBound(std::string_view sql, const std::vector<Parameter>& values);
   Result<std::vector<Row>> QueryBound(std::string_view sql, const std::vector<Parameter>& values);
-  /// For statements without values, such as those of schema files. Not prepared.
+  /// For statements without values, such as those of schema files. Not prepared. In a transaction,
+  /// the statement must not commit by itself, because it may be retried.
   Result<void> ExecuteScript(std::string_view statement);
 
- private:
   template <class Value>
   static Parameter Bind(Value&& value) {
     using Plain = std::remove_cvref_t<Value>;
@@ -105,7 +109,9 @@ class Session {
     }
   }
 
+ private:
   Connection& connection_;
+  bool rehearses_;
 };
 
 /// A database is far if a round trip to it takes this long. A change makes dozens of them.

@@ -96,25 +96,11 @@ inline constexpr Endpoint<PortCreate, PortView> kPublishGroupPort = {
          "its ready instances.",
      .errors = {403, 409}}};
 
-inline constexpr Endpoint<PortCreate, PortView> kPublishPublicGroupPort = {
-    {.id = "publishPublicGroupPort",
-     .method = kPost,
-     .path = "/groups/{ref}/public-ports",
-     .summary = "An alias of POST /groups/{ref}/ports with public",
-     .errors = {403, 409}}};
-
-inline constexpr Endpoint<PortCreate, PortView> kRestrictGroupPort = {
-    {.id = "restrictGroupPort",
-     .method = kPost,
-     .path = "/groups/{ref}/restricted-ports",
-     .summary = "An alias of POST /groups/{ref}/ports",
-     .errors = {403, 409}}};
-
 inline constexpr Endpoint<UnpublishRequest, void> kUnpublishGroupPort = {
     {.id = "unpublishGroupPort",
      .method = kDelete,
      .path = "/groups/{ref}/ports/{port}",
-     .summary = "Close a published port"}};
+     .summary = "Close a published port, or a whole range like 60000-61000"}};
 
 inline constexpr auto kListGroupEvents = EventsAt("/groups/{ref}/events");
 inline constexpr auto kGroupMetadata = MetadataAt("/groups/{ref}/metadata/{key}");

@@ -11,6 +11,7 @@
 #include "node/types/endpoints/endpoint.h"
 #include "node/types/image.h"
 #include "node/types/image_request.h"
+#include "node/types/image_save.h"
 #include "node/types/scope.h"
 #include "node/types/upload.h"
 
@@ -42,6 +43,21 @@ inline constexpr Endpoint<ImageAdd, ImageView> kAddImage = {
      .repeat = Repeat::kSafe,
      .is_scoped = true,
      .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<ImageSave, ImageSaveView> kSaveImage = {
+    {.id = "saveImage",
+     .method = kPost,
+     .path = "/instances/{ref}/image-saves",
+     .summary = "Save a disk as an image. The instance's node copies it in the background, and "
+                "leaves no snapshot. 409 while a snapshot of the instance is in progress.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, std::vector<ImageSaveView>> kListImageSaves = {
+    {.id = "listImageSaves",
+     .method = kGet,
+     .path = "/instances/{ref}/image-saves",
+     .summary = "List the saves that are in progress or have recently failed. A save leaves the "
+                "list when its image has the new version."}};
 
 inline constexpr Endpoint<ArtifactQuery, std::vector<ArtifactView>> kListArtifacts = {
     {.id = "listArtifacts",

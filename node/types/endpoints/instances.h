@@ -37,13 +37,13 @@ inline constexpr Endpoint<NewInstanceRequest, InstanceView> kCreateInstance = {
      .errors = {404, 406, 409, 507},
      .can_wait = true}};
 
-inline constexpr Endpoint<DeleteAllRequest, std::vector<std::string>> kDeleteAllInstances = {
-    {.id = "deleteAllInstances",
-     .method = kDelete,
-     .path = "/instances",
-     .summary = "Delete all instances of a namespace; returns their UUIDs",
-     .is_scoped = true,
-     .example = R"(["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"])"}};
+inline constexpr Endpoint<DeleteAllInstancesRequest, std::vector<std::string>> kDeleteAllInstances =
+    {{.id = "deleteAllInstances",
+      .method = kDelete,
+      .path = "/instances",
+      .summary = "Delete all instances of a namespace; returns their UUIDs",
+      .is_scoped = true,
+      .example = R"(["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"])"}};
 
 inline constexpr Endpoint<Scope, InstanceView> kGetInstance = {
     {.id = "getInstance",
@@ -52,11 +52,12 @@ inline constexpr Endpoint<Scope, InstanceView> kGetInstance = {
      .summary = "Get an instance. A deleted one can be read by its UUID for an hour.",
      .can_wait = true}};
 
-inline constexpr Endpoint<Scope, InstanceView> kDeleteInstance = {
+inline constexpr Endpoint<InstanceDelete, InstanceView> kDeleteInstance = {
     {.id = "deleteInstance",
      .method = kDelete,
      .path = "/instances/{ref}",
-     .summary = "Delete an instance, its disks and its addresses",
+     .summary =
+         "Delete an instance and its addresses. Its disks are kept for an undo until undo_until.",
      .can_wait = true}};
 
 inline constexpr Endpoint<DeadlineRequest, InstanceView> kSetDeleteAfter = {
@@ -92,7 +93,17 @@ inline constexpr Endpoint<InstanceUpdate, ChangeView> kUpdateInstance = {
      .path = "/instances/{ref}",
      .summary = "Update an instance to match a complete request: in place if possible, otherwise "
                 "by replacing it. Omitted fields get their defaults; addresses, MAC addresses and "
-                "unspecified open ports are kept.",
+                "unspecified open ports are kept. With wait, the node retries in place of a 406.",
+     .errors = {406, 409, 507},
+     .can_wait = true}};
+
+inline constexpr Endpoint<InstanceSet, ChangeView> kSetInstance = {
+    {.id = "setInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/set",
+     .summary = "Resize, move or rename an instance, and keep its disks. The cluster shuts the "
+                "guest down, and starts it again under a new UUID. The field restart of the "
+                "instance shows the progress.",
      .errors = {406, 409, 507}}};
 
 inline constexpr Endpoint<InstanceRebuild, InstanceView> kRebuildInstance = {

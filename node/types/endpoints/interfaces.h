@@ -23,29 +23,16 @@ inline constexpr Endpoint<InstancePortCreate, InstancePortView> kPublishInstance
      .summary =
          "Publish a port of an instance, at the floating gateway of its network, or at "
          "PUBLISH_ADDRESS if the cluster has one. 409 if the port is taken. A public port "
-         "must be offered by the nodes (409), and granted to the namespace (403). With from, "
+         "must be offered by the nodes (409), and granted to the namespace (403). A range at "
+         "PUBLISH_ADDRESS must be granted, too. With from, "
          "a port that is already published keeps the fields that the request omits.",
      .errors = {403, 406, 409}}};
 
-inline constexpr Endpoint<InstancePortCreate, InstancePortView> kPublishPublicInstancePort = {
-    {.id = "publishPublicInstancePort",
-     .method = kPost,
-     .path = "/instances/{ref}/public-ports",
-     .summary = "An alias of POST /instances/{ref}/ports with public",
-     .errors = {403, 406, 409}}};
-
-inline constexpr Endpoint<InstancePortCreate, InstancePortView> kRestrictInstancePort = {
-    {.id = "restrictInstancePort",
-     .method = kPost,
-     .path = "/instances/{ref}/restricted-ports",
-     .summary = "An alias of POST /instances/{ref}/ports",
-     .errors = {403, 406, 409}}};
-
-inline constexpr Endpoint<UnpublishRequest, void> kUnpublishInstancePort = {
+inline constexpr Endpoint<InstanceUnpublishRequest, void> kUnpublishInstancePort = {
     {.id = "unpublishInstancePort",
      .method = kDelete,
      .path = "/instances/{ref}/ports/{port}",
-     .summary = "Close a published port"}};
+     .summary = "Close a published port, or a whole range like 60000-61000"}};
 
 inline constexpr Endpoint<Empty, InterfaceView> kGetInterface = {{.id = "getInterface",
                                                                   .method = kGet,

@@ -85,8 +85,8 @@ inline constexpr Endpoint<PublicPortsRequest, NamespaceView> kSetNamespacePublic
     {.id = "setNamespacePublicPorts",
      .method = kPut,
      .path = "/auth/namespaces/{name}/public-ports",
-     .summary = "Set the ports that the namespace may make public. Ports that are already public "
-                "stay public.",
+     .summary = "Set the ports that the namespace may make public, or publish as a range at "
+                "PUBLISH_ADDRESS. Ports that are already published stay open.",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<ReachRequest, NamespaceView> kSetNamespaceReach = {
@@ -157,7 +157,7 @@ inline constexpr Endpoint<NamedKeyRequest, std::string> kReplaceKey = {
      .path = "/auth/namespaces/{name}/keys",
      .summary =
          "Replace an existing key. It keeps its permissions and expiry unless they are specified.",
-     .errors = {403},
+     .errors = {403, 409},
      .example = R"("deploy")"}};
 
 inline constexpr Endpoint<KeyRequest, std::string> kReplaceNamedKey = {
@@ -165,7 +165,7 @@ inline constexpr Endpoint<KeyRequest, std::string> kReplaceNamedKey = {
      .method = kPut,
      .path = "/auth/namespaces/{name}/keys/{key}",
      .summary = "Replace this key. It keeps its permissions and expiry unless they are specified.",
-     .errors = {403},
+     .errors = {403, 409},
      .example = R"("deploy")"}};
 
 inline constexpr Endpoint<Empty, KeyGrantsView> kDeleteKey = {

@@ -96,11 +96,41 @@ inline constexpr Endpoint<Empty, std::vector<InstanceView>> kDrainNode = {
                 "Returns the instances that are still on it. Safe to repeat.",
      .access = Access::kAdmin}};
 
+inline constexpr Endpoint<NodeEvacuation, std::vector<MoveView>> kEvacuateNode = {
+    {.id = "evacuateNode",
+     .method = kPost,
+     .path = "/nodes/{name}/move",
+     .summary = "Drain a node, and move each of its instances that can move, two at a time. The "
+                "field restart of an instance shows its progress. Safe to repeat.",
+     .access = Access::kAdmin,
+     .repeat = Repeat::kSafe,
+     .errors = {409}}};
+
+inline constexpr Endpoint<NodeRecovery, std::vector<RecoveryView>> kRecoverNode = {
+    {.id = "recoverNode",
+     .method = kPost,
+     .path = "/nodes/{name}/recover",
+     .summary = "Restore the instances of a lost node on other nodes. Its machine must be off, or "
+                "their guests run twice.",
+     .access = Access::kAdmin,
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, Bytes> kGetMovingFile = {
+    {.id = "getMovingFile",
+     .method = kGet,
+     .path = "/moves/{uuid}/{move}/{file}",
+     .summary = "Read a file of an instance that is moving. Only the node to which it moves may "
+                "call this.",
+     .access = Access::kAdmin,
+     .errors = {403, 409},
+     .media_type = "application/octet-stream",
+     .latency = Latency::kTransfer}};
+
 inline constexpr Endpoint<Empty, NodeView> kUndrainNode = {
     {.id = "undrainNode",
      .method = kPost,
      .path = "/nodes/{name}/undrain",
-     .summary = "Resume placing instances on the node",
+     .summary = "Resume placing instances on the node, and cancel its moves that have not begun",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, NodeContentsView> kGetNodeContents = {

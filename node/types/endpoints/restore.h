@@ -5,6 +5,7 @@
 
 #include "node/types/endpoints/endpoint.h"
 #include "node/types/instance_view.h"
+#include "node/types/kept_disks.h"
 #include "node/types/restore.h"
 
 namespace sf::endpoints {
@@ -20,8 +21,8 @@ inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnap
     {.id = "takeNamedSnapshot",
      .method = kPost,
      .path = "/instances/{ref}/named-snapshots",
-     .summary = "Take a snapshot of all disks and the UEFI variables, and of the TPM if the "
-                "instance is powered off. It is kept until it is deleted.",
+     .summary = "Take a snapshot of all disks, the UEFI variables and the TPM. It is kept until it "
+                "is deleted.",
      .errors = {406, 409, 507},
      .can_wait = true}};
 
@@ -51,7 +52,7 @@ inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
      .method = kPost,
      .path = "/instances/{ref}/restore",
      .summary = "Replace an instance with one that has the disks of a named snapshot and a new "
-                "UUID. 406 while the snapshot is in progress.",
+                "UUID. 406 while the snapshot is in progress, or is being verified.",
      .errors = {406, 409, 507},
      .can_wait = true}};
 
@@ -86,8 +87,50 @@ inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
     {.id = "undoRebuild",
      .method = kPost,
      .path = "/instances/{ref}/undo",
-     .summary = "Replace an instance with one that has the disks and settings from before its last "
-                "replacement, and a new UUID. A second request undoes the first.",
+     .summary = "Restore the newest kept disks of an instance, even if it was deleted, with their "
+                "settings and a new UUID. The present disks are kept, so a second request undoes "
+                "the first.",
+     .errors = {406, 409, 507},
+     .can_wait = true}};
+
+inline constexpr Endpoint<KeptDisksQuery, std::vector<KeptDisksView>> kListKeptDisks = {
+    {.id = "listKeptDisks",
+     .method = kGet,
+     .path = "/kept-disks",
+     .summary = "List the disks that are kept after a deletion or a replacement, oldest first",
+     .is_scoped = true}};
+
+inline constexpr Endpoint<Empty, void> kDeleteKeptDisks = {
+    {.id = "deleteKeptDisks",
+     .method = kDelete,
+     .path = "/kept-disks/{uuid}",
+     .summary = "Erase kept disks before their time is over",
+     .errors = {409}}};
+
+inline constexpr Endpoint<LabDeletion, void> kRecordLabDeletion = {
+    {.id = "recordLabDeletion",
+     .method = kPost,
+     .path = "/deleted-labs",
+     .summary = "Set lab_deleted in the kept disks of a lab file, so that sf apply starts that lab "
+                "afresh. The disks stay.",
+     .repeat = Repeat::kSafe,
+     .errors = {404}}};
+
+inline constexpr Endpoint<KeptDisksRestore, InstanceView> kRestoreKeptDisks = {
+    {.id = "restoreKeptDisks",
+     .method = kPost,
+     .path = "/kept-disks/{uuid}/restore",
+     .summary = "Give kept disks back to their instance, or create it again if it was deleted. "
+                "Nothing is copied, so they leave the list. Warnings list what is not restored.",
+     .errors = {406, 409, 507},
+     .can_wait = true}};
+
+inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneKeptDisks = {
+    {.id = "cloneKeptDisks",
+     .method = kPost,
+     .path = "/kept-disks/{uuid}/clone",
+     .summary = "Create a new guest with a copy of kept disks, on the node that has them",
+     .repeat = Repeat::kWithKey,
      .errors = {406, 409, 507},
      .can_wait = true}};
 

@@ -2,14 +2,16 @@
 """Access rights: tokens, keys, and the separation of namespaces."""
 
 import base64
+import concurrent.futures
 import hashlib
 import hmac
 import json
 import time
 
 from support.case import NodeTest
-from support.cluster import SYSTEM_KEY
+from support.cluster import SYSTEM_KEY, core
 
+pytestmark = core
 NOBODY = "00000000-0000-4000-8000-000000000000"
 
 
@@ -213,6 +215,68 @@ class Keys(NodeTest):
         rows = self.bed.sql(self.node.database, "SELECT hash FROM namespace_keys")
         self.assertTrue(rows)
         self.assertTrue(all(row[0].startswith("$argon2id$") for row in rows), rows)
+
+
+class OneSecretForTwoKeys(NodeTest):
+    def setUp(self):
+        super().setUp()
+        self.team = self.new_namespace()
+        self.keys = f"/auth/namespaces/{self.team.namespace}/keys"
+
+    def sql(self, statement):
+        self.bed.sql(self.node.database, f"{statement} AND namespace = '{self.team.namespace}'")
+
+    def test_the_second_key_is_refused(self):
+        team, keys = self.team, self.keys
+        team.call("POST", keys, {"key_name": "visitor", "key": "lent", "read_only": True, "expires_in": 600})
+        team.call("POST", keys, {"key_name": "former", "key": "expired", "expires_in": 600})
+        self.sql("UPDATE lesser_keys SET expires_at = 1 WHERE name = 'former'")
+        for method, path, body in (("POST", keys, {"key_name": "ci", "key": "lent"}),
+                                   ("POST", keys, {"key_name": "ci", "key": "lent\n"}),
+                                   ("POST", keys, {"key_name": "ci", "key": "expired"}),
+                                   ("PUT", keys, {"key_name": "visitor", "key": "secret"}),
+                                   ("PUT", f"{keys}/k", {"key": "lent"})):
+            self.assertIn("has the same secret", team.refused(409, method, path, body))
+        self.assertEqual(["former", "k", "visitor"], team.call("GET", keys))
+        team.call("PUT", f"{keys}/visitor", {"key": "lent", "expires_in": 900})
+
+    def test_one_of_simultaneous_requests_wins(self):
+        def add(number):
+            return self.admin.request("POST", self.keys, {"key_name": f"job{number}", "key": "raced"}).status
+
+        with concurrent.futures.ThreadPoolExecutor(6) as threads:
+            self.assertEqual([200] + [409] * 5, sorted(threads.map(add, range(6))))
+
+    def test_only_a_manager_of_the_keys_learns_that_a_secret_is_in_use(self):
+        name, stranger = self.team.namespace, self.new_namespace()
+        self.team.call("POST", self.keys, {"key_name": "ci", "key": "right"})
+        clients = [stranger]
+        for key, rights in (("reader", {"read_only": True}), ("brief", {"expires_in": 600})):
+            self.team.call("POST", self.keys, {"key_name": key, "key": key, **rights})
+            clients.append(self.node.client(name, key))
+        for client in clients:
+            for method, path, body in (("POST", self.keys, {"key_name": "new"}), ("PUT", f"{self.keys}/k", {}),
+                                       ("POST", "/auth/namespaces", {"namespace": name, "key_name": "new"})):
+                right, wrong = (client.request(method, path, {**body, "key": key}) for key in ("right", "wrong"))
+                self.assertIn(right.status, (401, 403, 404), right)
+                self.assertEqual((right.status, right.error), (wrong.status, wrong.error))
+        stranger.call("POST", f"/auth/namespaces/{stranger.namespace}/keys", {"key_name": "ci", "key": "right"})
+
+    def test_of_stored_twins_a_login_gets_the_lesser(self):
+        def log_in(key):
+            return self.team.bare("POST", "/auth", {"namespace": self.team.namespace, "key": key})
+
+        for full, twin, read_only, end in (("a", "reader", 1, 0), ("b", "brief", 0, int(time.time()) + 600),
+                                           ("c", "expired", 1, 1)):
+            self.team.call("POST", self.keys, {"key_name": full, "key": f"of {twin}"})
+            self.sql("INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only, expires_at) SELECT namespace,"
+                     f" '{twin}', hash, MD5(nonce), {read_only}, {end} FROM namespace_keys WHERE name = '{full}'")
+        self.team.call("POST", self.keys, {"key_name": "last", "key": "This change refreshes the node's cache."})
+        for _ in range(2):  # The node remembers a secret that has logged in.
+            self.assertEqual([("reader", True, False), ("brief", False, False)], [
+                (one["key_name"], one["read_only"], one["manages_keys"])
+                for one in (log_in("of reader").json, log_in("of brief").json)])
+            self.assertEqual(401, log_in("of expired").status)
 
 
 class Namespaces(NodeTest):

@@ -23,16 +23,17 @@ OF_AN_OBJECT = routes("""
     /auth/namespaces/{name} POST/invitations POST/trust DELETE/trust/{other}
     /blobs/{uuid} GET GET/data GET/checksum/{algorithm}
     /groups/{ref} GET|POST|PUT|DELETE GET/events POST/roll POST/undo POST/take
-    /groups/{ref} POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
+    /groups/{ref} POST/ports DELETE/ports/{port}
     /instances/{ref} GET|PUT|DELETE GET/events GET/usage POST/deleteafter POST/lease POST/rebuild POST/restore POST/undo
     /instances/{ref} POST/agent/put POST/agent/get POST/agent/execute GET/agentoperations POST/password
     /instances/{ref} POST/agent/write POST/agent/read POST/agent/run
     /instances/{ref} GET|DELETE/consoledata GET/vdiconsolehelper GET/screenshot POST/ticket
-    /instances/{ref} GET|POST/interfaces GET|POST/ports POST/public-ports POST/restricted-ports DELETE/ports/{port}
+    /instances/{ref} GET|POST/interfaces GET|POST/ports DELETE/ports/{port}
     /instances/{ref} GET|POST/snapshot GET|POST/named-snapshots DELETE/named-snapshots/{snapshot} PUT/snapshot-schedule
     /instances/{ref} POST/rebootsoft POST/reboothard POST/poweroff POST/poweroffsoft POST/poweron
-    /instances/{ref} POST/pause POST/unpause POST/remove-key POST/tags
+    /instances/{ref} POST/pause POST/unpause POST/remove-key POST/tags GET|POST/image-saves POST/set
     /interfaces/{uuid} GET POST/float POST/defloat
+    /kept-disks/{uuid} DELETE POST/restore POST/clone
     /label/{namespace}/{name} GET|POST|DELETE
     /named-snapshots/{uuid} DELETE POST/restore POST/clone
     /networks/{ref} GET|PUT|DELETE GET/events PUT/reach POST/undelete GET/interfaces GET/addresses
@@ -44,7 +45,7 @@ OF_AN_OBJECT = routes("""
 # These lists take `namespace` and `children`. Each shows the object that is named here.
 LISTS = {"/instances": "/instances/{ref}", "/networks": "/networks/{ref}", "/groups": "/groups/{ref}",
          "/artifacts": "/artifacts/{ref}", "/named-snapshots": "/named-snapshots/{uuid}", "/usage": "/instances/{ref}",
-         "/events": "/networks/{ref}"}
+         "/events": "/networks/{ref}", "/kept-disks": "/kept-disks/{uuid}"}
 # The field `namespace` says where these act.
 SCOPED = routes("""
     /instances POST|DELETE
@@ -56,6 +57,7 @@ SCOPED = routes("""
     /objects DELETE
     /apply-lock POST|PUT|DELETE
     /lab-deadlines GET|PUT
+    /deleted-labs POST
 """)
 # These show or change only what belongs to the caller, or to nobody.
 OF_ITSELF = routes("""
@@ -145,6 +147,9 @@ class FamilyRights(EveryRoute):
             self.assertIn("not found", tried.text)
         for ref in (self.objects["/instances/{ref}"], "web1", f"{self.owner.namespace}/web1"):
             client.refused(404, "GET", "/named-snapshots", {"instance": ref})
+        for ref in (self.objects["/kept-disks/{uuid}"], "gone", f"{self.owner.namespace}/gone"):
+            self.assert_shows_nothing(client.request("GET", "/kept-disks", {"instance": ref}))
+            client.refused(404, "POST", f"/instances/{ref.replace('/', '%2F')}/undo")
         self.assertEqual(before, self.rows())
 
     def refusal(self, status: int, answer: Answer) -> str:

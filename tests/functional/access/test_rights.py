@@ -14,8 +14,8 @@ from unittest.mock import ANY
 
 from support import disk_images
 from support.client import Client
-from support.cluster import cluster, slow, wait_for
-from support.openapi import SUM_OF_EVENTS, Description, fill, one_of_everything
+from support.cluster import cluster, core, slow, wait_for
+from support.openapi import SUM_OF_EVENTS, SUM_OF_LINEAGES, Description, fill, one_of_everything
 from access.test_auth import decode, encode, signed
 from support.three_nodes import ThreeNodes
 
@@ -34,6 +34,7 @@ ADMIN = OF_PARENTS | {
     ("PUT", "/auth/sso"), ("DELETE", "/auth/sso"), ("DELETE", "/auth/sso/users/{email}"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
+    ("POST", "/nodes/{name}/move"), ("POST", "/nodes/{name}/recover"), ("GET", "/moves/{uuid}/{move}/{file}"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),
     ("POST", "/nodes/{name}/metadata"), ("PUT", "/nodes/{name}/metadata/{key}"),
     ("DELETE", "/nodes/{name}/metadata/{key}"), ("GET", "/nodes/{name}/processmetrics"),
@@ -99,11 +100,12 @@ class EveryRoute(ThreeNodes):
                 "instances WHERE state IN ('initial', 'creating', 'delete-wait')",
                 "instance_groups WHERE completed = ''")))
         wait_for(lambda: not under_way(), 60, "the work that earlier calls have asked for has ended", under_way)
-        # The last use of a key, which is in grants, is recorded later.
-        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants", "events")
+        # The last use of a key, which is in grants, is recorded later. So are logins, which event_feed counts.
+        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants", "events",
+                  "event_feed", "lineages")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
-        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}; {SUM_OF_EVENTS}")
+        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}; {SUM_OF_EVENTS}; {SUM_OF_LINEAGES}")
 
     def better(self, route):
         """Replaces values in examples that do not exist in this cluster."""
@@ -116,9 +118,12 @@ class EveryRoute(ThreeNodes):
                 "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
             ("POST", "/groups/{ref}"): {"keep": 0},
             ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
+            ("POST", "/instances/{ref}/set"): {"cpus": 1024},
             ("POST", "/instances/{ref}/restore"): {"snapshot": "kept", "cpus": 1024},
             ("POST", "/named-snapshots/{uuid}/restore"): {"cpus": 1024},
             ("POST", "/named-snapshots/{uuid}/clone"): {"cpus": 1024},
+            ("POST", "/kept-disks/{uuid}/restore"): {"cpus": 1024},
+            ("POST", "/kept-disks/{uuid}/clone"): {"cpus": 1024},
             ("PUT", "/auth/namespaces/{name}/budget"): dict.fromkeys(("cpus", "memory", "disk", "namespaces")),
             ("PUT", "/auth/sso"): {"issuer": "nowhere"},  # The node must not contact the issuer of the example.
             ("POST", "/artifacts"): {"url": self.image},
@@ -126,8 +131,6 @@ class EveryRoute(ThreeNodes):
                 "network": {"network_uuid": self.objects["/networks/{ref}"]}},
             ("POST", "/instances/{ref}/tags"): {"remove": []},
             ("POST", "/instances/{ref}/ports"): {"network": None},
-            ("POST", "/instances/{ref}/public-ports"): {"network": None},
-            ("POST", "/instances/{ref}/restricted-ports"): {"network": None, "from": ["203.0.113.0/24"]},
             ("POST", "/artifacts/upload/{name}"): {
                 "upload_uuid": self.objects["to be published"]},
             ("POST", "/instances/{ref}/agent/put"): {
@@ -295,6 +298,8 @@ class Rights(EveryRoute):
                         self.assertIn("is read-only", answer.error)
                     elif route[:2] in ADMIN and owner is self.owner:
                         self.assertEqual(401, answer.status, answer)
+                    elif route.path.startswith("/moves/"):
+                        self.assertEqual(403, answer.status, answer)  # only for nodes
                     else:
                         self.assertNotIn(answer.status, (401, 403, 500), answer)
             self.assertEqual(before, self.rows(), self.bed.sql(
@@ -381,6 +386,7 @@ class Rights(EveryRoute):
 
     # ---- owners and administrators ---------------------------------------------------------------
 
+    @core
     def test_the_owner_may_and_answers_are_as_described(self):
         self.walk(self.owner, mine=False)
         type(self).objects = self.make_one_of_everything()

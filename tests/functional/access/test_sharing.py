@@ -6,9 +6,11 @@ import concurrent.futures
 import time
 
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
+
+pytestmark = core
 
 
 class Sharing(ThreeNodes):

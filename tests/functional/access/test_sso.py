@@ -5,15 +5,17 @@ import base64
 import concurrent.futures
 import json
 import time
+import urllib.parse
 
 from access.test_auth import decode
 from support.client import Answer
 from support.cluster import Node, slow, wait_for
-from support.mock_provider import ABSENT, CLIENT_ID, CLIENT_SECRET, Certificate, MockProvider, as_json
+from support.mock_provider import ABSENT, CLIENT_ID, CLIENT_SECRET, Certificate, MockProvider, as_json, fields_of
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, SfCommands
 from support.sso_case import SsoTest, account_of
 
 DISCOVERY = ".well-known/openid-configuration"
+TABLE = "docs/people.md#providers"
 HOUR, DAY = 3600, 86400
 
 
@@ -77,6 +79,8 @@ class SingleSignOn(SfCommands, SsoTest):
             with self.subTest(name):
                 self.provider.discovery = {name: plain}
                 self.assert_fails(ask(), 400, "discovery", f"calls itself '{plain}'" if name == "issuer" else name)
+        self.provider.discovery = {"issuer": "https://login.example/{tenantid}/v2.0"}
+        self.assert_fails(ask(), 400, "discovery", f"all tenants of Entra.*{TABLE}")
         second = self.other_provider(self.certificate)
         for response, reason in (((302, {"Location": f"{second.url}/{DISCOVERY}"}, b""), "redirects are not followed"),
                                  ((200, {}, b"<html>"), "no JSON object"), (as_json(404, {}), "HTTP 404")):
@@ -136,7 +140,7 @@ class SingleSignOn(SfCommands, SsoTest):
 
     def test_the_address_must_be_verified_and_may_come_from_userinfo(self) -> None:
         for claims, reason in (({"email_verified": False}, "has not verified"), ({"email": ABSENT}, "no claim email"),
-                               ({"email_verified": ABSENT}, "has not verified.*--email-claim"),
+                               ({"email_verified": ABSENT}, f"has not verified.*{TABLE}"),
                                ({"email_verified": "false"}, "has not verified"),
                                ({"email": self.ann.replace("a", "\u0430")}, "not an e-?mail address")):
             with self.subTest(claims):
@@ -155,12 +159,45 @@ class SingleSignOn(SfCommands, SsoTest):
         self.sf("sso", "set", self.provider.url, "--client-id", CLIENT_ID, "--client-secret", CLIENT_SECRET,
                 "--email-claim", "upn")
         self.wait_provider_known()
-        self.refused(self.account, 401, "the address", "no claim upn")
+        self.refused(self.account, 401, "the address", f"no claim upn.*{TABLE}")
         self.refused({**self.account, "upn": "cy@example.edu"}, 403, "the invitation", "cy@example.edu is not invited")
         self.assertEqual([self.space], list(self.tokens_of({"sub": "1", "upn": self.ann.upper()})))
         again = "--json", "sso", "set", self.provider.url, "--client-id", CLIENT_ID, "--client-secret", CLIENT_SECRET
         self.assertEqual(["upn", None], [json.loads(self.sf(*again, *flags))["email_claim"]
                                          for flags in ((), ("--email-claim", ""))])
+
+    def test_at_gitea_a_first_login_needs_a_named_claim(self) -> None:
+        bob = f"bob-{self.mark}@example.edu"
+        space = self.invite(bob)
+        self.addCleanup(self.admin.call, "DELETE", f"/auth/sso/users/{bob}")
+        self.tokens_of(self.account)
+        self.provider.discovery = {"token_endpoint": f"{self.provider.url}/login/oauth/access_token"}
+        self.set_provider()
+        for email in (bob, self.ann):
+            self.refused(account_of(email, sub="a stranger"), 401, "the address", f"Gitea.*{TABLE}")
+        self.assertCountEqual([self.space, self.invite(self.ann)], self.tokens_of(self.account))
+        self.warns("first logins will be refused", "sso", "set", self.provider.url, "--client-id", CLIENT_ID,
+                   "--client-secret", CLIENT_SECRET)
+        self.set_provider(email_claim="email")
+        self.assertEqual([space], list(self.tokens_of(account_of(bob))))
+
+    def test_a_login_tells_how_old_it_is_at_the_provider_and_how_to_end_it_there(self) -> None:
+        def log_in() -> dict:
+            return self.redeem(self.visit(self.account)).json
+
+        now = int(time.time())
+        for auth_time, age in ((now - 600, 600), (now + 1, 0), (now + HOUR, None), (ABSENT, None), ("now", None)):
+            self.provider.id_claims = {"iat": now, "auth_time": auth_time}
+            self.assertEqual(age, log_in()["auth_age"])
+        for endpoint in (ABSENT, "javascript:void(0)"):
+            self.provider.discovery = {"end_session_endpoint": endpoint}
+            self.set_provider()
+            self.assertIsNone(log_in()["logout_url"])
+        self.provider.discovery = {"end_session_endpoint": f"{self.provider.url}/logout?tenant=uni"}
+        self.set_provider()
+        query = fields_of(urllib.parse.urlsplit(log_in()["logout_url"]).query)
+        self.assertEqual(self.account["sub"], decode(query.pop("id_token_hint").split(".")[1])["sub"])
+        self.assertEqual({"tenant": "uni", "client_id": CLIENT_ID}, query)
 
     def test_the_first_login_ties_the_address_to_one_account(self) -> None:
         self.refused(account_of("bob@example.edu"), 403, "the invitation", "bob@example.edu is not invited")
@@ -198,6 +235,11 @@ class SingleSignOn(SfCommands, SsoTest):
         self.admin.refused(409, "POST", f"/auth/namespaces/{self.space}/invitations", {"email": "bob@example.edu"})
 
     # ---- tokens ----------------------------------------------------------------------------------
+
+    def test_an_address_with_a_misplaced_dot_is_not_invited(self) -> None:
+        for address in ("a..b@example.edu", ".a@example.edu", "a.@example.edu", "a@.edu", "a@example..edu", "a@edu."):
+            self.assertIn("misplaced dot", self.admin.refused(
+                400, "POST", f"/auth/namespaces/{self.space}/invitations", {"email": address}))
 
     def test_a_login_token_works_as_a_key_and_as_nothing_else(self) -> None:
         other = self.invite(self.ann, expires_in=HOUR)

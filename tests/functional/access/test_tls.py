@@ -17,7 +17,7 @@ import threading
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, cluster, wait_for
+from support.cluster import SF, SYSTEM_KEY, cluster, core, wait_for
 from support.manual import examples
 from support.three_nodes import ThreeNodes
 
@@ -392,6 +392,7 @@ class Https(ThreeNodes):
         self.assertRegex(metrics, r"(?m)^shakenfist_api_certificate_expiry_timestamp_seconds \d")
         self.assertNotIn("PRIVATE", node.log.read_text(errors="replace"))
 
+    @core
     def test_a_cluster_may_be_half_plain_and_half_tls(self):
         plain = {"API_TLS_CERT": None, "API_TLS_KEY": None}
         secret = {key: self.options[key] for key in plain}

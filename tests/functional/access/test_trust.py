@@ -2,6 +2,9 @@
 """The rights of a namespace in another one that trusts it, and the limits of these rights."""
 
 from support.case import NodeTest
+from support.cluster import core
+
+pytestmark = core
 
 
 class Trust(NodeTest):

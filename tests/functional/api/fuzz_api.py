@@ -27,7 +27,7 @@ LEFT_OUT = {("GET", "/networks/{ref}/ping/{address}"),
             # They would make hundreds of instances.
             ("POST", "/groups"), ("POST", "/groups/{ref}")}
 # Tables that change without requests: heartbeats, the role, use and copies of blobs.
-LIVING = {"nodes", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "events"}
+LIVING = {"nodes", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "events", "event_feed"}
 TEXTS = ("", " ", "\0", "\x01\x1b[31m", "ü", "漢字", "\U0001f98a", "\u202e", "\ufeff", "\ufffd", "e\u0301" * 50,
          "null", "None", "true", "-1", "0", "1e999", "NaN", "../../etc/passwd", "'; DROP TABLE x; --",
          "<a>&amp;", "{{x}}", "{}", "%s%n", "%00", "a/b", "a" * 64, "a" * 300, "x" * 70000,

@@ -21,7 +21,7 @@ class Against(NodeTest):
 
     def test_a_cluster_that_is_there_is_tested_by_its_api_and_left_as_it_was(self):
         before = self.namespaces()
-        done = self.run_tests("--row=test_networks.Networks", "--row=test_networks.HostReboot",
+        done = self.run_tests("--only=test_networks.Networks", "--only=test_networks.HostReboot",
                               SHAKENFIST_API_URL=self.node.url,
                               SHAKENFIST_NAMESPACE="system", SHAKENFIST_KEY=SYSTEM_KEY)
         self.assertEqual(0, done.returncode, done.stdout)

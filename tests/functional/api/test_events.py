@@ -7,12 +7,13 @@ import subprocess
 import time
 
 from support.client import Client
-from support.cluster import slow
+from support.cluster import gate, slow
 from support.openapi import Description
 from support.sf_program import SF, SfCommands
 from support.three_nodes import ThreeNodes
 from support.waiting import Pending, await_waiting
 
+pytestmark = gate
 SPACES = "/auth/namespaces"
 
 
@@ -102,6 +103,20 @@ class Events(SfCommands, ThreeNodes):
         self.assertEqual([], found(self.client, "strangers/ann@example.edu"))
         shown = json.loads(self.sf("--json", "events", "--by", "ann@example.edu", "--type", "mutate"))
         self.assertEqual([("metadata.deleted", "ann-in-team")], [(one["action"], one["extra"]["key"]) for one in shown])
+
+    def test_the_key_of_another_namespace_is_hidden_whatever_the_message_says(self) -> None:
+        user = "system/bootstrap from 192.0.2.1"
+        for key, action, message, extra in (
+                ("reworded", "'stream.opened'", f"{user} has opened port 22", {"target": "port 22", "user": user}),
+                ("of-0.6.0", "NULL", f"its console opened by {user}", {})):
+            self.admin.call("DELETE", f"{SPACES}/team/metadata/{key}")
+            self.bed.sql(self.database, f"UPDATE events SET action = {action}, extra = '{json.dumps(extra)}',"
+                                        f" message = '{message}' WHERE message = 'metadata {key} deleted'")
+        self.admin.call("POST", f"{SPACES}/team/metadata", {"key": "opened by system/ops", "value": "today"})
+        events = self.new_events(event_type="mutate")
+        self.assertEqual(["port 22 opened by system", "its console opened by system",
+                          "metadata opened by system/ops set"], [one["message"] for one in events])
+        self.assertNotIn("bootstrap", json.dumps(events))
 
     def test_until_leaves_out_later_events(self) -> None:
         self.bed.sql(self.database, "UPDATE events SET timestamp = 1700000000"

@@ -9,9 +9,11 @@ import time
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
+
+pytestmark = core
 
 
 def base64url(data):

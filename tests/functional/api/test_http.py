@@ -12,9 +12,11 @@ import tempfile
 import threading
 import time
 
+from support.cluster import core
 from support.sf_program import SfTest
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 DATA = random.Random(1).randbytes(1_000_000)
 
 
@@ -77,7 +79,7 @@ class Http(ThreeNodes, SfTest):
             proxy.target = (self.bed.address("h2"), self.port)
             threading.Thread(target=proxy.serve_forever, daemon=True).start()
             try:
-                self.sf("artifact", "download", "data", f"{folder}/data",
+                self.sf("image", "download", "data", f"{folder}/data",
                         SHAKENFIST_API_URL=f"http://127.0.0.1:{proxy.server_address[1]}")
             finally:
                 proxy.shutdown()

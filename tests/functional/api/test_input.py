@@ -23,7 +23,8 @@ VALUES = {"--diskspec": "size=7", "--networkspec": "network_uuid=n", "--videospe
           "--every": "7h"}
 # These flags do not change the first request of their verb.
 ELSEWHERE = {
-    "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat"),
+    "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat",
+                    "network create --dns"),
     "a snapshot has all disks": ("instance snapshot --all",),
     "test_after_deletion": [f"instance restore --{flag}" for flag in "cpus memory disk-size placement as yes".split()],
     "test_restore_guests": ("instance restore --stopped",),
@@ -32,17 +33,21 @@ ELSEWHERE = {
     "test_ssh": ("instance ssh --tty",),
     "test_broken_jobs": ("instance ssh --reconnect",),
     "test_ssh_config": ("instance ssh --forward", "instance ssh --no-command"),
-    "test_image_names": ("image delete --yes", "image add --nvram", "image save --device"),
+    "test_image_names": ("image delete --yes", "image add --nvram", "image save --device",
+                         "image versions --keep"),
+    "test_windows": ("image add --tpm",),
     "test_thin_snapshots": ("image save --thin",),
-    "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes",
-                          "namespace delete-key --yes", "instance snapshots --named"),
-    "it asks nothing": ("instance create --yes",),
+    "test_no_surprises": ("image share --yes", "namespace delete --yes", "namespace delete-key --yes"),
+    "it asks nothing": ("instance create --yes", "instance snapshot --yes", "image save --yes"),
     "test_restrictions": ("instance float --from",),
     "test_tags": ("instance delete --yes",),
-    "test_retiring": ("node delete --yes",),
+    "test_retiring": ("node delete --yes", "node delete --force"),
+    "test_kept_disks": ("instance restore --purge",),
+    "test_set": ("instance set --dry-run", "instance set --yes", "node drain --yes", "node recover --rebuild",
+                 "node recover --dry-run", "node recover --yes"),
+    "test_rebuild": ("instance rebuild --yes",),
     "test_invited": ("namespace invite --link",),
     "test_agent": ("instance upload --mode",),
-    "test_sf": ("node cpuhogs --ignore", "node cpuhogs --threshold"),
 }
 
 
@@ -92,7 +97,7 @@ class Input(SfTest):
                                             lambda statement: self.bed.sql(self.node.database, statement))
         count = 0
         self.admin.call("POST", openapi.fill("/auth/namespaces/{name}/keys", objects),
-                        {"key_name": "deploy", "key": "x"})
+                        {"key_name": "deploy", "key": "y"})
         for route in (route for route in description.routes if route.path != "/join"):  # /join needs HTTPS.
             example = description.body(route)
             if isinstance(example, dict) and "confirm" in example:
@@ -141,7 +146,7 @@ class Input(SfTest):
             tables = "namespaces namespace_keys namespace_limits namespace_budgets namespace_trust networks" \
                      " dns_records interfaces instance_groups uploads apply_locks lab_deadlines named_snapshots"
             return [self.bed.sql(self.node.database, statement) for statement in (
-                f"CHECKSUM TABLE {', '.join(tables.split())}",
+                f"CHECKSUM TABLE {', '.join(tables.split())}", openapi.SUM_OF_LINEAGES,
                 "SELECT uuid, state, power_wanted, delete_at, metadata, snapshot_schedule FROM instances ORDER BY uuid",
                 "SELECT uuid, state, shared, max_versions, metadata FROM artifacts ORDER BY uuid",
                 "SELECT name, state, drained, metadata FROM nodes ORDER BY name")]
@@ -195,7 +200,7 @@ class Input(SfTest):
         for typed, meant in (("instance exec a ls", "execute"), ("images list", "image"),
                              ("instance strat a", "start"), ("exec a ls", "sf instance execute")):
             self.assertIn(f"did you mean {meant}?", self.fails(USAGE, *typed.split()))
-        self.assertIn("is a directory", self.fails(USAGE, "artifact", "upload", "/tmp", "x"))
+        self.assertIn("is a directory", self.fails(USAGE, "image", "add", "x", "/tmp"))
 
     def test_a_port_may_name_its_protocol(self):
         self.sf("network", "create", "front", "10.36.0.0/24")

@@ -13,10 +13,11 @@ import unittest
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
+from support.cluster import SF, SYSTEM_KEY, Node, cluster, core, wait_for
 from support.sf_program import NOT_ALLOWED, UNREACHABLE, USAGE
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 # This program stands in for the serial console of a guest, at the address and the port in its arguments.
 CONSOLE = f"""
 import socket, sys
@@ -92,12 +93,11 @@ class LocalSocket(ThreeNodes):
                  "the stream has an event", lambda: self.here.history(uuid))
 
     def test_a_file_goes_up_at_one_node_and_comes_down_at_both(self):
-        data = os.urandom(5 << 20)
+        data = disk_images.raw(os.urandom(4 << 20), 5 << 20)
         (self.first.storage / "up").write_bytes(data)
-        local(self.first, "artifact", "upload", "/srv/local-1/up", "notes", "--type", "other")
-        uuid, = [one["uuid"] for one in self.admin.call("GET", "/artifacts") if one["source_url"].endswith("/notes")]
+        local(self.first, "image", "add", "notes", "/srv/local-1/up")
         for node in self.nodes:
-            local(node, "artifact", "download", uuid, f"/srv/{node.name}/down")
+            local(node, "image", "download", "notes", f"/srv/{node.name}/down")
             self.assertTrue(data == (node.storage / "down").read_bytes(), node.name)
 
     def test_reads_with_fields_print_the_same_as_on_the_public_port(self):

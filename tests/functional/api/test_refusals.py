@@ -6,6 +6,7 @@ import csv
 import json
 import os
 import tempfile
+import urllib.parse
 from typing import Any
 
 from support import disk_images
@@ -83,24 +84,26 @@ class Refusals(SfTest):
         self.assertEqual(("deleted", "on"), (self.admin.show(own)["state"], self.client.show(box)["power_state"]))
 
     def test_advice_names_the_namespace_for_an_administrator(self) -> None:
-        def plan(memory: int, *flags: str, client: Client) -> str:
-            lab = {"name": "lab", "instances": [{"name": "box", **BLANK, "memory": memory, "network": []}]}
+        def plan(*flags: str, client: Client, **fields: str) -> str:
+            lab = {"name": "lab", "instances": [{"name": "box", **BLANK, "network": [], **fields}]}
             words = ("--namespace", self.own, "apply", "-", *flags)
             return self.run_sf(*words, stdin=json.dumps(lab), client=client).stdout
 
-        plan(128, client=self.client)
+        plan(client=self.client)
         self.client.call("POST", "/networks", {"name": "front", "netblock": "auto"})
         for client, name in ((self.client, "box"), (self.admin, f"{self.own}/box")):
-            self.assertIn(f"sf instance stop {name},", plan(256, "--dry-run", client=client))
+            self.assertRegex(plan("--dry-run", client=client, ssh_key=SSH_KEY),
+                             f"(?s)sf instance add-key {name};.*sf instance restore {name} --undo")
             self.warns(f"sf instance stop {name} ", "instance", "add-interface", name, "-n", "front", client=client)
-            self.sf("instance", "delete", name, client=client)
-            plan(128, client=self.client)
+            self.sf("instance", "delete", name, "--purge", client=client)
+            plan(client=self.client)
 
     def test_an_administrators_url_deletes_no_image_of_a_tenant(self) -> None:
         artifact = self.client.call("POST", "/artifacts", {"url": self.empty})["uuid"]
         self.client.wait(artifact, "created", kind="artifacts")
-        self.fails(NOT_FOUND, "artifact", "delete", self.empty, client=self.admin)
-        self.sf("artifact", "delete", self.empty, "--namespace", self.own, client=self.admin)
+        self.admin.refused(404, "DELETE", f"/artifacts/{urllib.parse.quote(self.empty, safe='')}")
+        self.fails(NOT_FOUND, "image", "delete", self.empty, client=self.admin)
+        self.sf("image", "delete", self.empty, "--namespace", self.own, client=self.admin)
 
     def test_a_name_that_means_another_image_for_the_caller_is_refused(self) -> None:
         theirs, ours = self.add_image(self.client, "lab", b"trap"), self.add_image(self.admin, "lab", b"meant")

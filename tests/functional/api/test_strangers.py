@@ -11,7 +11,9 @@ import xml.etree.ElementTree as ElementTree
 
 from support.case import NodeTest, user_data
 from support.client import SSH_KEY
+from support.cluster import core
 
+pytestmark = core
 NASTY = (
     "quotes ' \" ` \\ \\' end",
     "<angle> & <!-- --> ]]> &lt; &#0; &xxe;",
@@ -97,7 +99,7 @@ class Wishes(NodeTest):
     def test_names_of_other_things_are_refused(self):
         for text in NASTY:
             with self.subTest(text):
-                for field in ("namespace", "placed_on", "nvram_template"):
+                for field in ("namespace", "placed_on", "nvram_template", "tpm_template"):
                     status = self.client.request("POST", "/instances",
                                                  self.body(**{field: text})).status
                     self.assertIn(status, (400, 404), field)

@@ -8,11 +8,12 @@ import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, gate, slow, wait_for
 from support.image_server import Held, Status
 from support.three_nodes import ThreeNodes
 from support.waiting import Pending, await_waiting
 
+pytestmark = gate
 MAX_WAITS = 256
 UNFINISHED = ("initial", "creating")
 
@@ -84,6 +85,25 @@ class Waits(ThreeNodes):
         rolled = self.client.call("POST", "/groups/web/roll?wait=600")
         self.assertTrue(rolled["complete"])
         self.assertNotEqual(made["members"][0]["uuid"], rolled["members"][0]["uuid"])
+
+    def test_an_update_waits_for_its_image_and_the_first_uuid_finds_the_replacement(self) -> None:
+        blank = {"name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}], "placed_on": self.nodes[0].name}
+        first = self.client.call("POST", "/instances?wait=600", blank)["uuid"]
+        current, update = f"/instances/current:{first}", {**self.wanted, "replace": True}
+        self.assertEqual("not_ready", self.client.call("PUT", f"{current}?wait=0.1", update, 406)["reason"])
+        pending = self.begin("PUT", current, update)
+        self.assertEqual(first, self.client.call("GET", current)["uuid"])
+        self.download.release()
+        change = pending.response().json
+        self.assertEqual("replace", change["verdict"])
+        second = self.client.call("GET", f"{current}?wait=600")
+        self.assertEqual((change["uuid"], first, "created"), (second["uuid"], second["replaces"], second["state"]))
+
+        self.admin.call("POST", "/auth/namespaces", {"namespace": "other", "key_name": "key", "key": "secret"})
+        self.node.client("other", "secret").refused(404, "DELETE", current)
+        self.assertEqual(second["uuid"], self.client.call("DELETE", f"{current}?wait=600")["uuid"])
+        self.client.call("POST", "/instances?wait=600", blank)
+        self.client.refused(404, "DELETE", current)
 
     def test_a_failed_build_is_a_200(self) -> None:
         image = cluster().images.offer("/waits/missing", Status(404))

@@ -9,7 +9,10 @@ import threading
 import uuid
 
 from support import disk_images
+from support.cluster import core
 from support.sf_program import NOT_ALLOWED, REFUSED, UNREACHABLE, USAGE, SfTest
+
+pytestmark = core
 
 
 class Images(SfTest):
@@ -116,8 +119,9 @@ class UnexpectedAnswers(SfTest):
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Stranger))
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.shutdown)
-        for command in ("status", "events", "export", "inventory", "label list", "image list", "instance list",
-                        "instance show a", "group roll a", "instance execute a true", "namespace invite a"):
+        for command in ("status", "events", "export", "inventory", "image list --other", "image list",
+                        "instance list", "instance show a", "group roll a", "instance execute a true",
+                        "namespace invite a"):
             with self.subTest(command):
                 said = self.fails(UNREACHABLE, *command.split(),
                                   SHAKENFIST_API_URL=f"http://127.0.0.1:{server.server_port}")

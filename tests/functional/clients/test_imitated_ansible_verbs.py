@@ -5,7 +5,9 @@ the second changes nothing."""
 from support.ansible_verbs import Failed, Verbs
 from support.case import NodeTest
 from support.client import SSH_KEY
-from support.cluster import AGAINST, wait_for
+from support.cluster import AGAINST, core, wait_for
+
+pytestmark = core
 
 
 class Ansible(NodeTest):

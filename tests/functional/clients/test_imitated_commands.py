@@ -9,18 +9,19 @@ from concurrent.futures import ThreadPoolExecutor
 from support import disk_images
 from support.case import NodeTest
 from support.client import SSH_KEY
-from support.cluster import wait_for
+from support.cluster import core, wait_for
 from support.image_server import Held
 from support.openapi import Description
 from support.sf_client import Command, Refused, instance, network
 from support.sf_client_lines import (print_event, print_instance, print_instance_row, print_interface,
                                      print_namespace, print_network, print_node, print_node_row,
                                      print_snapshot)
-from support.shapes import ARTIFACT, INSTANCE, NAMESPACE, check, check_artifact
+from support.shapes import ARTIFACT, INSTANCE, NAMESPACE, check
 
 # Words that the client looks for in the page, and the route that must exist for each.
 CAPABILITIES = {
     "agentoperations-crud": "GET /agentoperations/{uuid}",
+    "agentoperations-octal-mode": "POST /instances/{ref}/agent/put",
     "artifact-metadata": "GET /artifacts/{ref}/metadata",
     "artifact-upload-types": "POST /artifacts/upload/{name}",
     "blob-metadata": "GET /blobs/{uuid}/metadata",
@@ -55,6 +56,7 @@ class CommandTest(NodeTest):
         return self.command().create_instance(instance(name, self.empty, **fields))
 
 
+@core
 class Session(CommandTest):
     """The steps before each command."""
 

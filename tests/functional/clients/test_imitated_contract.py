@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The contract with sf-client 0.7.5, row by row (contract_rows.py). The calls go to the node that
-hosts the instance, and to one that does not. test_imitated_commands.py tests whole commands."""
+"""The contract with sf-client 0.7.5, row by row (contract_rows.py). The calls go to a node that
+does not host the instance. test_imitated_commands.py tests whole commands."""
 
-import json
 import urllib.parse
 
 from support import contract_rows
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, wait_for
 from support.image_server import Stall
 from support.openapi import Description
 from support.shapes import ERROR, wrong
@@ -20,11 +19,12 @@ OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
           "/instances/{ref}/rebuild", "/dry-run", "/apply-lock", "/networks/{ref}/reach",
           "/auth/namespaces/{name}/reach", "/images/{name}", "/auth/namespaces/{name}/public-ports",
-          "/instances/{ref}/public-ports", "/instances/{ref}/password", "/devices", "/client", "/usage",
-          "/instances/{ref}/remove-key", "/instances/{ref}/restricted-ports",
+          "/instances/{ref}/password", "/devices", "/client", "/usage",
+          "/instances/{ref}/remove-key", "/instances/{ref}/image-saves",
           "/instances/{ref}/tags", "/auth/namespaces/{name}/stop-after", "/auth/default-reach",
           "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo", "/named-snapshots",
-          "/instances/{ref}/snapshot-schedule", "/lab-deadlines", "/auth/sso")
+          "/instances/{ref}/snapshot-schedule", "/lab-deadlines", "/auth/sso", "/kept-disks", "/deleted-labs",
+          "/instances/{ref}/set", "/nodes/{name}/move", "/nodes/{name}/recover", "/moves")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 
@@ -39,10 +39,6 @@ class Contract(ThreeNodes):
         cls.image = cluster().images.offer("/contract/image", disk_images.qcow2())
         cls.never = cluster().images.offer("/contract/never", Stall(b"never"))
         cls.systems = cls.admin.call("POST", "/artifacts", {"url": cls.image})["uuid"]
-
-    @slow
-    def test_at_the_node_that_hosts(self):
-        self.ask_all(self.nodes[0], "here")
 
     def test_at_a_node_that_does_not_host(self):
         self.ask_all(self.nodes[1], "there")

@@ -4,8 +4,9 @@ it, and a plain HTTP library."""
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import wait_for
+from support.cluster import core, wait_for
 
+pytestmark = core
 # The types that the Go client expects. It refuses any other type, and reads null as zero.
 INT, TEXT, FLAG = int, str, bool
 INSTANCE = {

@@ -6,11 +6,12 @@ import time
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.image_server import Stall
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 KEYS = "/auth/namespaces/team/keys"
 
 

@@ -8,7 +8,7 @@ import subprocess
 
 from support import manual
 from support.client import SSH_KEY
-from support.cluster import SF, slow, wait_for
+from support.cluster import SF, core, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED, USAGE
 
@@ -93,14 +93,16 @@ class Apply(ApplyTest):
         lab["instances"][0]["memory"] = lab["groups"][0]["instance"]["memory"] = 96
         lab["instances"][1]["disk"] = [{"size": "2G"}]
         self.assertIn("pass --yes", self.fails(REFUSED, "apply", self.save(lab)))
-        self.assertEqual(["replace instance fixed: disk", "replace instance any: memory", "change group web: instance"],
+        self.assertEqual(["restart instance fixed: disk", "restart instance any: memory", "change group web: instance"],
                          self.apply(lab, "--yes"))
         self.assertEqual((NOTHING, {("stranger", stranger)}), (self.apply(lab), self.uuids().items() & before.items()))
 
         lab["networks"][0]["netblock"] = "10.9.0.0/24"
         del lab["instances"][1]
-        self.assertEqual(["replace network front: netblock", "replace instance any: network",
-                          "change group web: instance", "delete instance fixed"], self.apply(lab, "--yes"))
+        done = self.run_sf("--simple", "apply", self.save(lab), "--yes")
+        self.assertEqual(["replace network front: netblock", "restart instance any: network",
+                          "change group web: instance", "delete instance fixed"], done.stdout.splitlines())
+        self.assertEqual((0, True), (done.returncode, "might not configure" in done.stderr), done.stderr)
         self.assertEqual(NOTHING, self.apply(lab))
         self.apply(lab, "--delete", "--yes")
         self.assertEqual(({"stranger": stranger}, []), (self.uuids(), self.client.call("GET", "/networks")))
@@ -172,6 +174,7 @@ class Recipes(ApplyTest):
             re.sub(r"( +)image: debian:13", rf"\1image: {image}\n\1memory: 128M\n\1spare_disk: 1G", text))
         return scripts
 
+    @core
     def test_a_class(self):
         begin, reset = self.recipe("A class with prepared labs", "lab.yaml", self.empty)
         self.assertEqual((2, 2), (begin.count("\n"), reset.count("\n")))

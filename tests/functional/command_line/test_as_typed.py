@@ -28,17 +28,12 @@ namespace default-reach; namespace stop-after words 3h; namespace public-ports w
 namespace add-trust words {own}; namespace remove-trust words {own}; namespace set-metadata words a b
 namespace get-metadata words; namespace delete-metadata words a; namespace clean words --yes; namespace delete words
 !sso set nowhere --client-id sf --client-secret s; !sso show; sso unset; !sso remove-user ann@example.edu
-node list; node show {node}; node instances {node}; node devices; node locks; node processes {node}
-node resources {node}; node cpuhogs -t 100; node events {node}; node set-metadata {node} a b
-node delete-metadata {node} a; node drain {node}; node undrain {node}; !node delete {node}
+node list; node show {node}; node instances {node}; node devices; node events {node}
+node set-metadata {node} a b; node delete-metadata {node} a; node drain {node}; node undrain {node}
+!node delete {node}; !node recover {node}; node drain {node} --move --dry-run
 image add mine disk; image list; image show mine; image share mine; image unshare mine; image download mine one
 image fetch {image}; image versions mine; !image delete-version mine 9
-artifact upload disk up; artifact list; artifact show up; artifact download up two; artifact share up
-artifact unshare up; artifact events up; artifact set-metadata up a b; artifact delete-metadata up a
-artifact uploads; !artifact delete-upload {nothing}; artifact versions up; artifact max-versions up 2
-artifact cache {image}; label set gold up; label list; label show gold; label delete gold
-blob list; blob show {blob}; blob download {blob} three; blob set-metadata {blob} a b; blob delete-metadata {blob} a
-artifact delete-version up 1; artifact upload disk again; artifact delete again
+image list --other; image versions mine --keep 2; image download sf://blob/{blob} two; !image delete {nothing}
 network create wire --dns; network list; network show wire; network reach wire none; network events wire
 network set-metadata wire a b; network delete-metadata wire a; network set-dns wire db 10.0.0.9; network dns wire
 network delete-dns wire db; network add-routed wire; !network delete-routed wire 192.0.2.1
@@ -51,15 +46,14 @@ instance float a --ports 22; instance defloat a; interface show {nic}; interface
 interface defloat {nic}; interface set-metadata {nic} a b; interface delete-metadata {nic} a
 instance consoledata a; instance consoledelete a; instance operations a; !instance cancel a; !instance screenshot a
 instance pause a b; instance unpause a; instance unpause b; instance reboot a --hard; !instance stop a b
-instance start --tag t; instance poweroff --tag t; instance poweron b; instance poweroff b
+instance start --tag t; instance poweroff --tag t; instance poweron b; instance poweroff b; instance set b --cpus 2
 instance add-interface a -n wire; instance snapshot a now; instance snapshot b; instance snapshots a
-instance snapshot a --every 1d; instance snapshot a --every never; instance snapshot b --label saved
-image save kept b
+instance snapshot a --every 1d; instance snapshot a --every never; image save kept b
 inventory; ssh-config; export; apply lab.json; apply --list; instance restore a now; instance rebuild b
 instance delete-snapshot a now
 !run nothing true; !build new nothing true; !ssh nobody; !instance ssh nobody; !cp disk nobody:
 !instance console nobody
-!instance forward nobody 80 -; !instance screen nobody; !instance vdiconsole nobody; !instance vdiconsolefile nobody
+!instance forward nobody 80 -; !instance screen nobody; !instance vdiconsolefile nobody
 !instance ssh-proxy nobody; !instance host-keys nobody; !instance password nobody; !instance add-key nobody
 !instance remove-key nobody disk; instance execute box true; instance upload box lab.json {here}/sent
 instance download box {here}/sent back
@@ -67,7 +61,21 @@ group create web mine -n wire --memory 128; group list; group show web; group se
 group undo web; group publish web 80; group unpublish web 80; group events web; group set-metadata web a b
 group delete-metadata web a; group take web taken; group delete web
 instance delete a b; instance delete-all --yes --namespace system; network delete-all --yes --namespace system
-image delete mine; artifact delete-all --yes --namespace system
+image delete mine
+"""
+
+# The changelog has the new form of each.
+DELETED_COMMANDS = """
+artifact list; artifact show a; artifact cache a; artifact download a b; artifact delete a; artifact delete-all --yes
+artifact share a; artifact unshare a; artifact events a; artifact set-metadata a b c; artifact delete-metadata a b
+artifact upload a b; artifact uploads; artifact delete-upload a; artifact versions a; artifact max-versions a 1
+artifact delete-version a 1; blob list; blob show a; blob download a b; blob set-metadata a b c
+blob delete-metadata a b; label list; label set a b; label show a; label delete a
+node locks; node processes a; node resources a; node cpuhogs; instance vdiconsole a
+instance snapshot a --label b; instance snapshot a -l b; instance snapshot a --device vda; instance snapshot a -d vda
+instance snapshot a --thin; instance snapshot a --delete-snapshot-after-label; instance snapshot a --name b
+instance snapshots a --named; instance restore a --snapshot b; instance rebuild a --snapshot b
+instance rebuild a --disk-size 2; instance rebuild a --placement b; instance rebuild a -p b
 """
 
 
@@ -143,17 +151,6 @@ class AsTyped(SfTest):
             self.assertEqual("".join(word + "|" for word in words), output)
         self.assertIn("command is required", self.fails(USAGE, "instance", "execute", "box"))
 
-    def test_a_script_needs_yes_to_lose_the_only_copy_of_disks(self) -> None:
-        self.client.call("POST", f"/instances/{self.create('box')}/poweroff")
-        self.client.take_named_snapshot("box", "first")
-        self.sf("instance", "rebuild", "box")
-        kept = self.client.show("box")["uuid"]
-        for words in (["rebuild", "box"], ["restore", "box", "first"], ["rebuild", "box", "--snapshot", "first"]):
-            self.assertRegex(self.fails(REFUSED, "instance", *words), "pass --yes.* will be permanently deleted")
-        self.assertEqual(kept, self.client.show("box")["uuid"])
-        self.sf("instance", "rebuild", "box", "--undo")
-        self.sf("instance", "rebuild", "box", "--yes")
-
     def test_each_group_of_an_inventory_has_exactly_its_hosts(self) -> None:
         self.client.call("POST", "/networks", {"name": "front", "netblock": "10.0.0.0/24"})
         for name, tags in (("web1", ["web1", "db-main", "web"]), ("web2", ["web1", "db_main", "tag_web"])):
@@ -177,14 +174,25 @@ class AsTyped(SfTest):
         (self.here / ".shakenfist").write_text('{\n"key": "k",\n}')
         self.assertIn("line 3, column 1", self.fails(USAGE, "use", HOME=str(self.here)))
 
+    def test_a_huge_login_file_is_refused(self) -> None:
+        with open(huge := self.here / ".shakenfist", "wb") as file:
+            file.truncate(64 << 20)
+        self.assertRegex(self.fails(USAGE, "status", HOME=str(self.here), SHAKENFIST_KEY=""), f"{huge}.* larger than")
+        self.assertIn("cannot read the CA certificates", self.fails(USAGE, "--cacert", str(huge), "status"))
+
     def test_user_data_may_come_from_standard_input(self) -> None:
         self.sf("instance", "create", "x", "-d", "1", "--memory", "128", "-I", "", "-u", "-", stdin="#!/bin/sh\n",
                 HOME="/dev/null")
         self.assertEqual("IyEvYmluL3NoCg==", self.client.show("x")["user_data"])
 
+    def test_a_deleted_command_or_flag_is_unknown(self) -> None:
+        for command in re.split(r"; |\n", DELETED_COMMANDS.strip()):
+            with self.subTest(command):
+                self.assertRegex(self.fails(USAGE, *command.split()), "unknown (command|option)|unexpected argument")
+
     def test_a_synonym_works_but_only_the_reference_lists_it(self) -> None:
         reference = self.sf("--help-markdown")
-        for command, hidden in (("instance", "poweron"), ("instance", "delete-all"), ("artifact", "unshare"),
-                                ("node", "cpuhogs"), ("instance snapshot", "--thin"), ("", "--version")):
+        for command, hidden in (("instance", "poweron"), ("instance", "delete-all"), ("instance", "vdiconsolefile"),
+                                ("", "--version")):
             self.assertNotRegex(self.sf(*command.split(), "--help"), rf"(?m)^  {hidden} ")
             self.assertIn(f"`{hidden}`", reference)

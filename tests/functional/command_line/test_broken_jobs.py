@@ -11,7 +11,7 @@ import time
 
 from support import breaking_ssh
 from support.client import DEADLINE
-from support.cluster import SF, slow, wait_for
+from support.cluster import SF, gate, slow, wait_for
 from support.folder_guest import FolderGuestTest
 from support.run_case import FAILED, RunTest
 
@@ -137,17 +137,30 @@ class AtAnyByte(FolderGuestTest):
     def test_copies_begin_again(self) -> None:
         whole = 1 << 40
         self.assertEqual((0, ""), self.broken("""mkdir in; seq 200000 >in/data
-            sf run image --in in --out back cp data back; cmp in/data back""", [500_000, whole, whole, 500_000]))
+            sf run image --in in --out back cp data back; cmp in/data back""", [500_000, whole, 500_000, 500_000]))
 
     def test_a_copy_begins_again_if_ssh_hides_the_break(self) -> None:
-        whole = 1 << 40
         self.assertEqual((0, "400\n"), self.broken(
             "sf run image --out many sh -c 'mkdir many; cd many; touch $(seq 400)'; ls many | wc -l",
-            [whole, 0, 20_000, 100_000], HIDES_BREAKS="1"))
+            [100_000, 0, 20_000, 100_000], HIDES_BREAKS="1"))
 
-    def test_the_session_of_the_command_ends_before_a_copy_begins(self) -> None:
-        self.assertEqual((0, "begin\nend\n" * 2), self.broken(
-            "sf run image --out result touch result; cat sessions", [], SESSIONS=str(self.here / "sessions")))
+    def test_the_results_come_back_in_the_session_of_the_command_which_ends_with_the_job(self) -> None:
+        for guest in self.guests:
+            with self.subTest(guest):
+                self.empty(self.here, self.there)
+                self.assertEqual((0, "1\n9000000 b\nbegin\nend\n"), self.broken("""
+                    sf run image --out a --out b sh -c 'echo 1 >a; head -c 9000000 /dev/zero >b'
+                    cat a; wc -c b; cat sessions""", [], guest=guest, SESSIONS=str(self.here / "sessions")))
+
+    def test_that_session_brings_the_errors_of_a_copy_and_the_next_result_also_after_a_break(self) -> None:
+        (self.top / "failing").mkdir()
+        self.install("failing/tar", '#!/bin/sh\ntest "$3" = ./a || exec /bin/tar "$@"\necho cannot read a >&2; exit 2')
+        for breaks in ([], [1000]):
+            self.empty(self.here, self.there)
+            status, said = self.broken("sf run image --out a --out b sh -c 'seq 1000; touch a b' >/dev/null", breaks,
+                                       GUEST_PATH=f"{self.top}/failing:/usr/bin:/bin")
+            self.assertRegex(f"{status} {said}", rf"\A{FAILED} cannot read a\nsf: --out a: the copy is incomplete")
+            self.assertEqual(["b"], os.listdir(self.here))
 
     def test_each_step_logs_in_if_it_cannot_join_the_master(self) -> None:
         self.assertEqual((0, "done\n"), self.broken(
@@ -163,6 +176,7 @@ class AtAnyByte(FolderGuestTest):
         self.assertRegex(f"{status} {said}", rf"\A{FAILED} sf: connection lost")
 
 
+@gate
 class WithRealFailures(RunTest):
     on_victim = True
 
@@ -187,12 +201,12 @@ class WithRealFailures(RunTest):
 
     def test_a_job_logs_in_once_and_may_fill_and_empty_tmp(self) -> None:
         logins = self.logins()
-        self.assertEqual(logins[:1] * 4, logins)
+        self.assertEqual(logins[:1] * 2, logins)
 
     @slow
     def test_each_step_logs_in_if_no_socket_fits_into_the_temporary_directory(self) -> None:
         (self.here / ("x" * 100)).mkdir()
-        self.assertEqual(4, len(set(self.logins(TMPDIR=str(self.here / ("x" * 100))))))
+        self.assertEqual(2, len(set(self.logins(TMPDIR=str(self.here / ("x" * 100))))))
 
     def logins(self, **environment: str) -> list[str]:
         """Returns the connection of each session of a job."""

@@ -9,7 +9,7 @@ import subprocess
 from support import manual
 from support.case import guest
 from support.client import DEADLINE
-from support.cluster import SF, slow, wait_for
+from support.cluster import SF, core, gate, slow, wait_for
 from support.debian_case import DebianTest
 from support.run_case import FAILED, RunTest
 
@@ -19,8 +19,13 @@ WITH_BOOT_SCRIPT = """mkdir -p /run/cloud-init /var/lib /boot/cloud/scripts/per-
 ln -s /boot/cloud /var/lib/cloud; touch /run/cloud-init/result.json /var/lib/cloud/scripts/per-boot/mine
 echo 'rm -rf /var/lib/cloud/*' >/bin/cloud-init; chmod +x /bin/cloud-init
 """
+# cloud-init locks the password that a saved image has from its source.
+WITH_PASSWORDS = """cp -a /etc /boot/etc; mount --bind /boot/etc /etc
+printf '%s\\n' 'old:!$6$hash:1:' 'new:$6$hash:1:' | tee /etc/shadow- >/etc/shadow
+"""
 # cloud-init leaves these on Red Hat's systems, and systemd the stamp. Only /boot lasts in the tiny guest.
-WITH_LEFTOVERS = """mkdir -p /boot/left/conf.d /boot/left/timers; ln -s /boot/left /etc/NetworkManager
+WITH_LEFTOVERS = """mkdir -p /boot/left/conf.d /boot/left/timers /etc/NetworkManager
+mount --bind /boot/left /etc/NetworkManager
 ln -s /boot/left /var/lib/systemd; cd /boot/left; touch conf.d/99-cloud-init.conf conf.d/mine timers/stamp-apt.timer
 printf '; Created by cloud-init automatically, do not edit.\\nnameserver 10.0.0.1\\n' >resolv.conf
 touch /etc/resolv.conf; mount --bind resolv.conf /etc/resolv.conf
@@ -61,20 +66,24 @@ class BuildTest(RunTest):
         return has_started
 
 
+@core
 class Build(BuildTest):
     def test_a_build_its_repeats_and_its_failures(self):
         (self.here / "disk.qcow2").write_bytes(guest("tiny"))
         self.sf("image", "add", "mine", str(self.here / "disk.qcow2"))
         (self.here / "setup").mkdir()
         script = self.here / "setup/install.sh"
-        script.write_text(WITH_BOOT_SCRIPT + WITH_LEFTOVERS + "echo ${#TOKEN} >/boot/installed")
+        script.write_text(WITH_BOOT_SCRIPT + WITH_PASSWORDS + WITH_LEFTOVERS + "echo ${#TOKEN} >/boot/installed")
+        kept = {one["uuid"] for one in self.client.call("GET", "/kept-disks")}
         status, said = self.outcome(*BUILD)
         self.assertRegex(f"{status} {said}", r"\A0 Built image ci \(\d+ MiB\)\.\n\Z")
+        self.assertLessEqual({one["uuid"] for one in self.client.call("GET", "/kept-disks")}, kept)
         built = self.image()
         self.assertEqual("built from mine", built["origin"])
-        self.assertEqual((0, b"8\nscripts scripts/per-boot/mine\nconf.d/mine\n", ""), self.job(
-            "ci", "--memory", "128", "sh", "-c",
-            "cat /boot/installed; cd /boot/cloud; echo * */*/*; cd ../left; cat resolv.conf; echo */*"))
+        left = b"8\nscripts scripts/per-boot/mine\nconf.d/mine\nold:!:1:\nnew:$6$hash:1:\n"
+        self.assertEqual((0, left, ""), self.job(
+            "ci", "--memory", "128", "sh", "-c", "cat /boot/installed; cd /boot/cloud; echo * */*/*; "
+                                                 "cd ../left; cat resolv.conf; echo */*; cat ../etc/shadow*"))
         self.sf("image", "download", "ci", str(self.here / "result"))
         self.assertNotIn(b"secret-1", (self.here / "result").read_bytes())
 
@@ -105,6 +114,7 @@ class Build(BuildTest):
         self.assertIn("no command specified", self.outcome("build", "ci", "mine")[1])
 
 
+@gate
 class WhatWasSent(BuildTest):
     def test_a_file_as_input_and_a_file_that_changes_during_the_boot(self):
         words = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "sh")

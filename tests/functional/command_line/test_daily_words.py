@@ -54,8 +54,7 @@ class DailyWords(RunTest):
 
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
         self.apply(ssh_key=SSH_KEY)
-        self.assertRegex(self.apply("--dry-run", ssh_key=SSH_KEY, memory=256),
-                         "sf instance stop db, .*sf instance restore db NAME --memory 256M")
+        self.assertRegex(self.apply("--dry-run", ssh_key=SSH_KEY, memory=256), "restart instance db")
         second = make_key(self.here / "second")
         self.assertIn("sf instance add-key db", self.apply("--dry-run", ssh_key=f"{SSH_KEY}\n{second}"))
         self.assertNotIn("keep the data", self.apply("--dry-run", ssh_key=SSH_KEY, memory=256, uefi=True))
@@ -82,5 +81,5 @@ class DailyWords(RunTest):
                 (REFUSED, "instance create x 1 128 -d disk.qcow2", "write ./disk.qcow2"),
                 (USAGE, "help firewall", "unknown topic 'firewall'"),
                 (USAGE, "instance list --tag a --tag b", "--tag can be given only once"),
-                (REFUSED, "namespace clean", "all groups, instances, networks, images and snapshots")):
+                (REFUSED, "namespace clean", "all groups, instances, kept disks, networks, images and snapshots")):
             self.assertIn(expected, self.fails(status, *words.split()))

@@ -7,8 +7,10 @@ import tempfile
 import threading
 import time
 
-from support.cluster import SF, SYSTEM_KEY, alone, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, alone, core, slow, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class Failover(ThreeNodes):

@@ -30,6 +30,20 @@ class Help(unittest.TestCase):
         self.assertIn("| `--memory SIZE` |", self.reference)
         self.assertEqual([], re.findall(r"(?m)^.*(?: (?:TEXT|VALUE|U?INT)` \||\|  \|$)", self.reference))
 
+    def test_each_command_of_a_remedy_is_complete(self) -> None:
+        remedies = "".join(re.findall(r"(?m)^\*\*(?:What to do|For tenants):.*", self.reference))
+        lines = re.findall(r"`(?:sudo )?(sf(?:-node)? .*?)`", remedies.replace("sf --namespace NAME", "sf"))
+        self.assertIn("sf node delete NODE", lines)
+        for line in lines:
+            command = max((one for one in self.commands if f"{line} ".startswith(f"{one} ")), key=len)
+            section = self.reference.partition(f"# `{command}`")[2].partition("\n#")[0]
+            usage = re.search(rf"(?m)^`{command}(.*)`$", section)[1].split()
+            arguments, *flags = line.removeprefix(command).split(" -")
+            required = [word for word in usage if not word.startswith("[")]
+            self.assertIn(len(arguments.split()), range(len(required), len(usage) + ("[OPTIONS]" not in usage)), line)
+            for flag in flags:
+                self.assertRegex(section, rf"(?m)^\| `(-\w, )?-{flag.split()[0]}\b", line)
+
     def test_the_manual_pages_have_all_commands(self) -> None:
         pages = "".join(subprocess.check_output([program, "--help-man"], text=True) for program in (SF, SF_NODE))
         headings = re.findall(r'(?m)^\.(?:TH |SS "&)(sf[a-z-]*(?: [a-z][\w-]*)*)', pages.replace("\\", ""))

@@ -7,10 +7,8 @@ import os
 import pty
 import random
 import re
-import statistics
 import subprocess
 import tempfile
-import time
 import uuid
 
 import yaml
@@ -18,11 +16,11 @@ import yaml
 from model import marks
 from support import disk_images, manual
 from support.client import SSH_KEY
-from support.cluster import SF, cluster, slow, wait_for
-from support.crowd import Crowd
+from support.cluster import SF, cluster, core, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 NOTHING = "nothing to change\n"
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
@@ -90,6 +88,21 @@ class LabFiles(LabFileTest):
                           "networks": [{"name": "front", "address": nic["ipv4"]}]},
                          yaml.safe_load(self.sf("export"))["instances"][0])
 
+    def test_only_a_new_network_gets_dns_by_default(self):
+        def with_dns(client):
+            return sorted(one["name"] for one in client.call("GET", "/networks") if one["provide_dns"])
+
+        self.client.call("POST", "/networks", {"name": "stored", "netblock": "10.1.0.0/24"})
+        lab = {"name": "lab", "networks": ["stored", "new", {"name": "plain", "provide_dns": False}]}
+        self.apply(lab, "--adopt")
+        self.assertEqual((["new"], NOTHING), (with_dns(self.client), self.apply(lab)))
+        other = self.new_namespace()
+        self.apply(self.sf("export"), client=other)
+        self.assertEqual(["new"], with_dns(other))
+        lab["networks"] = [{"name": name, "provide_nat": False} for name in ("stored", "new", "plain")]
+        self.assertEqual(3, self.apply(lab, "--yes").count("replace network"))
+        self.assertEqual(["new"], with_dns(self.client))
+
     def test_an_export_makes_a_copy(self):
         notes = {"end": "abc\r", "two": "a\rb", "csi": "a\u009b31m", "emoji": "😀", ".": "no", "..": "007"}
         lab = {"name": "lab", "x-common": 1,
@@ -129,7 +142,8 @@ class LabFiles(LabFileTest):
                           "    loses disk vda of job (1G)",
                           "change group web: instance", "    instance.memory: 64M -> 96M",
                           "    loses disk vda of web-1 (1G)", "    loses disk vda of web-2 (1G)",
-                          "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)"],
+                          "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)",
+                          "    to go back within 1d: sf instance restore db --undo"],
                          self.apply(lab, "--dry-run").splitlines())
 
     def test_a_successor_that_fails_saves_the_other_disks(self):
@@ -141,7 +155,7 @@ class LabFiles(LabFileTest):
         blob = self.client.call("POST", "/artifacts/upload/nvram", {"upload_uuid": upload})["blob_uuid"]
         # Only the node that builds an instance finds out that this file is not an NVRAM.
         lab["instances"] = [{**BLANK, "name": "one", "uefi": True, "nvram_template": f"sf://blob/{blob}"},
-                            {**BLANK, "name": "two", "cpus": 2}]
+                            {**BLANK, "name": "two", "side_channels": ["other"]}]
         self.assertIn("stopped after 1 of 3 steps", self.refusal(lab, "--yes", "--async", "continue"))
         self.assertLessEqual({before["two"], before["dropped"]}, set(self.uuids().values()))
 
@@ -182,19 +196,84 @@ class LabFiles(LabFileTest):
         exported = self.sf("export")
         self.assertEqual(["# network shared belongs to the file infra", "# instance db belongs to the file old",
                           "# instance hand was not created by a lab file"], exported.splitlines()[:3])
-        self.assertEqual((self.client.namespace, NOTHING), (yaml.safe_load(exported)["name"], self.apply(exported)))
+        read = yaml.safe_load(exported)
+        self.assertIn("instance db belongs to the file old", self.refusal(exported))
+        del read["instances"][0]
+        self.assertEqual((self.client.namespace, NOTHING), (read["name"], self.apply(read)))
         self.assertEqual(["db"], [one["name"] for one in yaml.safe_load(self.sf("export", "old"))["instances"]])
 
         lab["name"] = "new"
         self.assertIn("keeping instance db because it belongs to the file old",
                       self.run_sf("apply", "-", "--delete", lab=lab).stderr)
         lab["instances"].append({**BLANK, "name": "hand", "metadata": {"a": "b"}})
-        self.assertIn("add --adopt", self.refusal(lab))
+        self.assertIn("take it over with --adopt", self.refusal(lab))
+        self.assertIn("add --adopt", self.refusal({**lab, "instances": lab["instances"][1:]}))
         before = self.uuids()
         self.assertIn("    belongs to the file: old -> new\n", self.apply(lab, "--adopt"))
         self.assertEqual((before, NOTHING), (self.uuids(), self.apply(lab)))
         self.apply(lab, "--delete", "--yes")
         self.assertEqual({}, self.uuids())
+
+    def test_a_copy_of_a_file_shares_its_network_but_not_its_machines(self):
+        lab = {"name": "pr-1", "delete_after": "2h", "networks": ["front"]}
+        machines = {"instances": [{**BLANK, "name": "db"}], "groups": [{"name": "web", "keep": 0, "instance": BLANK}]}
+        self.apply({**lab, **machines})
+        lab["name"] = "pr-2"
+        for kind, name in (("instances", "instance db"), ("groups", "group web")):
+            self.assertIn(f"{name} belongs to the file pr-1; give it another name",
+                          self.refusal({**lab, kind: machines[kind]}, "--yes"))
+        self.assertEqual(["pr-1"], [one["name"] for one in self.client.call("GET", "/lab-deadlines")])
+        self.assertIn("deleted 2h after the last sf apply, except network front\n", self.apply(lab))
+
+    def test_the_dry_run_refuses_a_name_or_a_lifetime_that_the_run_would(self):
+        for lab, cause in (({"name": "x" * 256, "delete_after": "2h"}, "name must have at most 255 bytes"),
+                           ({"name": "lab", "delete_after": "4000d"}, "at most ten years")):
+            self.assertIn(cause, self.refusal(lab, "--dry-run"))
+        self.apply({"name": "x" * 255, "delete_after": "2h"})
+
+    def test_an_export_keeps_chosen_mac_addresses_and_applies_as_json(self):
+        def macs(exported):
+            return [nic.get("macaddress") for nic in yaml.safe_load(exported)["instances"][0]["networks"]]
+
+        chosen = ["52:54:00:12:34:56", "02:00:00:5e:10:01", None]
+        self.apply({"name": "lab", "delete_after": "2h", "networks": ["front"]})
+        box = self.client.call("POST", "/instances", {
+            **BLANK, "name": "box", "disk": [{"size": 1, "base": "", "bus": ""}], "delete_after": 3600,
+            "snapshots": {"every": 86400}, "network": [{"network_uuid": "front", "macaddress": mac} for mac in chosen]})
+        self.client.wait(box["uuid"], "created")
+        self.sf("instance", "rebuild", "box", "--yes")
+        self.assertEqual(chosen, macs(self.sf("export")))
+        self.assertIn(NOTHING, self.apply(self.sf("--json", "export")))
+        other = self.new_namespace()
+        self.apply(self.sf("export"), client=other)
+        self.assertEqual(chosen[:2], [nic["macaddr"] for nic in other.show("box")["interfaces"][:2]])
+
+    def test_an_instance_shows_the_earlier_deadline_and_cannot_outlast_its_file(self):
+        def deadlines():
+            return {one["name"]: one["delete_at"] for one in self.client.call("GET", "/instances")}
+
+        def of_file(name="preview"):
+            return {one["name"]: one["delete_at"] for one in self.client.call("GET", "/lab-deadlines")}[name]
+
+        lab = {"name": "preview", "delete_after": "2h", "groups": [{"name": "web", "instance": BLANK}],
+               "instances": [{**BLANK, "name": "db"}, {**BLANK, "name": "late", "delete_after": "1d"}]}
+        self.client.create("other", disk=BLANK["disk"])
+        for _ in range(2):  # The second run changes nothing but the deadline.
+            self.apply(lab)
+            self.assertEqual({"other": None, **dict.fromkeys(("db", "late", "web-1"), of_file())}, deadlines())
+        before = deadlines()
+        for name, time in (("db", "7d"), ("late", "never"), ("web-1", "7d")):
+            done = self.run_sf("instance", "delete-after", name, time)
+            self.assertEqual((REFUSED, True), (done.returncode, "with the lab file preview" in done.stderr), done)
+        self.client.refused(409, "POST", "/instances/db/deleteafter", {"delete_after": 7300})
+        self.assertEqual(before, deadlines())
+        sooner = self.client.call("POST", "/instances/db/deleteafter", {"delete_after": 600})["delete_at"]
+        self.assertEqual((sooner, True), (deadlines()["db"], sooner < of_file() - 3600))
+
+        self.client.call("PUT", "/groups/web/metadata/sf-apply", {"value": "lasting"})
+        self.assertIsNone(deadlines()["web-1"])
+        self.client.call("PUT", "/lab-deadlines", {"name": "preview", "delete_after": 0})
+        self.assertGreater(deadlines()["late"], before["late"] + 20 * 3600)
 
     def test_the_export_of_system_leaves_out_the_floating_network(self):
         self.assertNotIn("floating", self.sf("export", client=self.admin))
@@ -226,7 +305,7 @@ class LabFiles(LabFileTest):
         self.apply(lab)
         before = self.uuids()
         web["instance"]["user_data"] = "#!/bin/sh\necho 2\n"
-        for loss in ({"instances": [{**BLANK, "name": "db", "memory": 96}]}, {"instances": []}, {"groups": []}):
+        for loss in ({"instances": [{**BLANK, "name": "db", "uefi": True}]}, {"instances": []}, {"groups": []}):
             self.assertIn("this would delete disks; pass --yes", self.refusal({**lab, **loss}))
         self.assertEqual(before, self.uuids())
         self.assertIn("change group web: instance\n", self.apply(lab))
@@ -235,7 +314,8 @@ class LabFiles(LabFileTest):
     def test_an_instance_that_can_be_restored_is_not_created_empty_without_a_yes(self):
         def snapshot_and_delete(name):
             self.client.call("POST", "/instances/db/poweroff")  # The test driver copies no running disk.
-            self.client.delete(self.client.take_named_snapshot("db", name)["instance_uuid"])
+            self.client.take_named_snapshot("db", name)
+            self.sf("instance", "delete", "db", "--purge")
 
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
         self.apply(lab)
@@ -290,6 +370,8 @@ class LabFiles(LabFileTest):
         del renewed["delete_after"]
         self.assertIn("delete_after: 2h -> never", self.apply(renewed))
         self.assertEqual([], self.client.call("GET", "/lab-deadlines"))
+        self.assertEqual(["db"], [one["instance_name"] for one in self.client.call("GET", "/kept-disks")])
+        self.assertIn("create instance db", self.apply(preview))
 
     def test_an_existing_instance_gets_no_deadline_without_a_yes(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
@@ -332,12 +414,23 @@ class LabFiles(LabFileTest):
         self.assertEqual({"name": "auto", "every": "1d", "keep": 3},
                          yaml.safe_load(exported)["instances"][0]["snapshots"])
         self.assertEqual((("auto", 86400, 3), NOTHING, NOTHING), (schedule(), self.apply(lab), self.apply(exported)))
+        self.assertIn("offset from UTC", self.refusal(
+            {**lab, "instances": [{**db, "snapshots": {"every": "1d", "at": "02:30"}}]}))
+        db["snapshots"]["at"] = "02:30+01:00"
+        self.assertIn("keeping 3 -> auto, every 1d at 02:30+01:00, keeping 3\n", self.apply(lab))
+        exported = self.sf("export")
+        self.assertEqual("02:30+01:00", yaml.safe_load(exported)["instances"][0]["snapshots"]["at"])
+        self.assertEqual((NOTHING, NOTHING), (self.apply(lab), self.apply(exported)))
         db["snapshots"] = {"every": "2h", "keep": 5}
-        self.assertIn("snapshots: auto, every 1d, keeping 3 -> auto, every 2h, keeping 5\n", self.apply(lab))
+        self.assertIn("snapshots: auto, every 1d at 02:30+01:00, keeping 3 -> auto, every 2h, keeping 5\n",
+                      self.apply(lab))
         self.assertEqual(("auto", 7200, 5), schedule())
         del db["snapshots"]
         self.assertIn("change instance db: snapshots\n", self.apply(lab))
         self.assertEqual((None, before), (schedule(), self.uuids()))
+        lab["instances"].append({**BLANK, "name": "new", "snapshots": {"every": "1d", "at": "02:30+01:00"}})
+        self.apply(lab)
+        self.assertEqual(1.5 * 3600, self.client.show("new")["snapshots"]["next_at"] % 86400)
 
     def test_the_lock_has_one_holder(self):
         first, second = ({"holder": str(uuid.uuid4())} for _ in range(2))
@@ -357,32 +450,3 @@ class LabFiles(LabFileTest):
         self.client.call("POST", "/apply-lock", second)
         self.client.call("DELETE", "/apply-lock", second)
         self.client.refused(409, "PUT", "/apply-lock", first)
-
-
-@slow
-class LargeLabFiles(LabFileTest):
-    prefix, port = "largelab", 18700
-    options = {"LIBVIRT_URI": "test:///default", "NODE_LOST_GRACE": "86400"}
-
-    def lab(self, count):
-        instances = [{"name": f"vm-{number}", "image": self.image, "networks": ["front"]} for number in range(count)]
-        return yaml.safe_dump({"name": "many", "networks": [{"name": "front", "netblock": "10.0.0.0/16"}],
-                               "instances": instances})
-
-    def test_unchanged_instances(self):
-        """Reports the median of five runs. No test host has room for so many instances, so their rows are copies."""
-        node, = self.nodes
-        self.apply(self.lab(1))
-        first, crowd = self.client.show("vm-0"), Crowd(node)
-        for have, count in ((1, 200), (200, 2000)):
-            node.stop()
-            if have == 1:
-                crowd.send_far(first)
-            crowd.copy_instances(first, (have, count - 1))
-            node.start()
-            lab, seconds = self.lab(count), []
-            for _ in range(5):
-                began = time.monotonic()
-                self.assertEqual(NOTHING, self.apply(lab))
-                seconds.append(time.monotonic() - began)
-            print(f"\nan unchanged file with {count} instances: {statistics.median(seconds):.2f} s", flush=True)

@@ -7,9 +7,11 @@ import re
 import stat
 
 from support import manual
-from support.cluster import wait_for
+from support.cluster import core, wait_for
 from support.copy_cases import CopyCase, snapshot
 from support.folder_guest import NOBODY, FolderGuestTest
+
+pytestmark = core
 
 
 class Model:
@@ -260,7 +262,7 @@ class CutOff(FolderGuestTest):
         self.assertEqual((125, "result\n"), (status, (self.here / "d.from-guest").read_text()))
 
     def test_a_download_has_its_name_only_when_it_is_whole(self):
-        download = self.start("sf", "blob", "download", "any", "disk")
+        download = self.start("sf", "image", "download", "sf://blob/any", "disk")
         self.addCleanup(self.finish, download)
         self.addCleanup(download.kill)
         wait_for(lambda: any(file.stat().st_size for file in self.here.iterdir()), 10, "the download has begun")

@@ -10,9 +10,10 @@ import socketserver
 import struct
 import threading
 
-from support.cluster import wait_for
+from support.cluster import core, wait_for
 from support.folder_guest import INSTANCE, FolderGuestTest
 
+pytestmark = core
 ODD = ("", " ", "-", "--", "help", "box", "ssh", "run", "ls", "a b", "it's", '"$HOME" `id` *', "\\n%s!", "line\nbreak",
        "A=1", "-it", "-tt", "--json=false", "--namespace=ci", "größe", os.fsdecode(b"\xff"))
 OF_SF = (["--json"], ["--simple"], ["--namespace", "me"], ["--namespace=me"], ["--async", "block"], ["--key", "help"])

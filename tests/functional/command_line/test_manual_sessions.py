@@ -146,14 +146,12 @@ class Sessions(ThreeNodes):
 
     def adapt(self, command):
         """The host infra plays the reader's machine where that sends packets to floating addresses."""
-        if command.startswith("sudo ip route add 192.168.20.0/24 dev "):
-            self.addCleanup(self.bed.run, "infra", "ip", "route", "del", FLOATING_NETWORK)
-            command = f"ip route add {FLOATING_NETWORK} dev under"
-        elif command.startswith("curl -s http://192.168.20."):
-            address = self.admin.call("GET", "/groups/web")["address"]
-            command = re.sub(r"http://[\d.]+", f"-m 5 --noproxy '*' http://{address}", command)
-        else:
+        if not command.startswith("curl -s http://192.168.20."):
             return command
+        self.bed.run("infra", "ip", "route", "replace", FLOATING_NETWORK, "dev", "under")  # as the quickstart does
+        self.addCleanup(self.bed.run, "infra", "ip", "route", "flush", FLOATING_NETWORK)
+        address = self.admin.call("GET", "/groups/web")["address"]
+        command = re.sub(r"http://[\d.]+", f"-m 5 --noproxy '*' http://{address}", command)
         return shlex.join(self.bed.inside("infra", "sh", "-c", command))
 
     def follow(self, text):
@@ -268,7 +266,8 @@ class Sessions(ThreeNodes):
     @slow
     def test_a_team(self):
         self.prepare("ssh-keygen -qt ed25519 -N '' -C bob -f bob", boots=True)
-        self.follow_as_tenant(manual.chapter("Development VMs for a team"), "Inviting the team", "dev")
+        text = manual.chapter("Development VMs for a team") + manual.chapter("Taking access away")
+        self.follow_as_tenant(text, "Inviting the team", "dev")
 
     def test_watching_and_draining(self):
         self.keep_role_from(self.nodes[2])  # Otherwise the role would be moving during "sf status".

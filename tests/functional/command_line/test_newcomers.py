@@ -8,9 +8,10 @@ import subprocess
 import tempfile
 import time
 
-from support.cluster import Node, cluster
+from support.cluster import Node, cluster, core
 from support.sf_program import REFUSED, USAGE, SfTest
 
+pytestmark = core
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 UNSET = {"SHAKENFIST_API_URL": "", "SHAKENFIST_NAMESPACE": "", "SHAKENFIST_KEY": ""}
 
@@ -101,7 +102,8 @@ class Newcomers(SfTest):
             self.client.wait(self.client.create(name)["uuid"], "created")
         self.client.call("POST", "/instances/asleep/poweroff")
         self.wait_power("asleep", "off")
-        self.assertRegex(self.typed("instance", "usage")[1], r"\ANAME .*BUSY CPUS +USED MEMORY\s+awake .*\s\Z")
+        self.assertRegex(self.typed("instance", "usage")[1],
+                         r"\ANAME .*NODE +BUSY CPUS +USED MEMORY +DISK I/O +DISK FILES\s+awake .*\s\Z")
 
     def test_an_early_call_of_the_agent_says_when_to_ask_again(self) -> None:
         self.client.create("box")

@@ -12,10 +12,11 @@ import tempfile
 
 from model import marks
 from support import disk_images, manual
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.image_server import Status
 from support.sf_program import REFUSED, SfTest
 
+pytestmark = core
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
 
@@ -79,14 +80,11 @@ class NoSurprises(SfTest):
             self.sf("image", "add", name, self.file())
         self.sf("image", "delete", *names, "--yes")
         self.assertNotIn("absent", self.sf("image", "list"))
-        viewers = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (viewers / "remote-viewer").symlink_to("/bin/false")  # vdiconsole looks for it first.
         for command, options in commands.items():
             for switch in ("", *re.findall(r"(?m)^\| `(?:-\w, )?(--[a-z-]+)` \|", options)):
                 needed = ["--with-content"] if (command, switch) == ("namespace delete", "--children") else []
                 needed += ["--ports", "22"] if command.endswith(" float") else []
-                done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin,
-                                   PATH=f"{viewers}:{os.environ['PATH']}")
+                done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin)
                 self.assertEqual(names, re.findall(r"(?m)^(?:sf: )?(absent\d): ", done.stdout + done.stderr), done)
 
         doomed = {f"{self.own}-{letter}" for letter in "abc"}
@@ -161,14 +159,10 @@ class NoSurprises(SfTest):
 
     def test_the_fourth_unnamed_snapshot_is_announced(self):
         box = self.box()
-        oldest, second, _ = (self.client.take_unnamed_snapshot(box)["blob_uuid"] for _ in range(3))
+        oldest, _, _ = (self.client.take_unnamed_snapshot(box)["blob_uuid"] for _ in range(3))
         answer = self.client.request("POST", "/instances/box/snapshot")
         self.assertIn(f"deletes the oldest snapshot of vda, blob {oldest}", answer.warning)
         wait_for(lambda: "oldest snapshot: version 1 of" in self.client.history(box), 10, "an event records it")
-        label = "instance", "snapshot", "box", "--label", "mine"
-        self.assertIn("deletes the oldest of the 3 unnamed snapshots of vda", self.question(*label))
-        self.assertIn(f"sf image add NAME sf://blob/{second}", self.fails(REFUSED, *label))
-        self.assertEqual(0, self.typed(*label, "--yes")[0])
         self.assertEqual("not found: box has no disk vdz",
                          self.client.refused(404, "POST", "/instances/box/snapshot", {"device": "vdz"}))
 
@@ -191,7 +185,7 @@ class NoSurprises(SfTest):
             self.assertEqual(names, [one["name"] for one in json.loads(self.sf("--json", *words))])
             for text in (self.sf(*words), self.sf("--simple", *words)):
                 self.assertEqual(names, re.findall("monday|sf://blob/[-0-9a-f]{36}", text))
-        self.assertEqual([named], json.loads(self.sf("--json", "instance", "snapshots", "box", "--named")))
+        self.assertEqual(named, json.loads(self.sf("--json", "instance", "snapshots", "box"))[0])
         self.assertEqual("", self.sf("instance", "delete-snapshot", "box", names[1]))
         self.assertEqual({"freed": named["size"]},
                          json.loads(self.sf("--json", "instance", "delete-snapshot", "box", "monday")))
@@ -220,15 +214,15 @@ class NoSurprises(SfTest):
     # ---- names
 
     def test_a_name_that_means_something_else_is_pointed_out(self):
-        self.box()
+        blob = self.client.take_unnamed_snapshot(self.box())["blob_uuid"]
         self.assertIn(f"none refers to a blank disk; to use this label, specify sf://label/{self.own}/none",
-                      self.warning("instance", "snapshot", "box", "--label", "none"))
+                      self.client.request("POST", "/label/none", {"blob_uuid": blob}).warning)
         self.assertIn(f"none refers to a blank disk here, not to sf://label/{self.own}/none",
                       self.question("instance", "rebuild", "box", "none"))
         self.sf("image", "add", "data", self.file())
         box = f"{self.own}/box"
         self.assertIn(f"data refers to sf://label/{self.own}/data; to use this label, specify sf://label/system/data",
-                      self.warning("instance", "snapshot", box, "--label", "data", client=self.admin))
+                      self.warning("image", "save", "data", box, client=self.admin))
         for word in ("data", "label:data"):
             self.assertIn("but sf://label/system/data in yours",
                           self.fails(REFUSED, "instance", "rebuild", box, word, client=self.admin))
@@ -237,13 +231,13 @@ class NoSurprises(SfTest):
         self.sf("image", "add", "cd", cd := self.file())
         box = self.box(disk=[{"base": "cd", "type": "cdrom"}, {"size": 1}])
         marks.write_mark(self.node, box, mark := marks.new_mark(self.rng), disk=1)
-        self.sf("instance", "snapshot", "box", "--label", "kept")
+        self.sf("image", "save", "kept", "box")
         self.sf("instance", "rebuild", "box", "kept")
         self.assert_box_has(cd)
         self.assert_box_has(mark.decode(), disk=1)
 
     def test_a_word_keeps_its_meaning_and_a_new_word_gets_its_own(self):
-        self.sf("artifact", "upload", self.file(), "img")
+        self.client.upload("img", pathlib.Path(self.file()).read_bytes())
         self.warns("previously referred to sf://upload/", "image", "add", "img", labelled := self.file())
         group = {"name": "web", "keep": 0, "instance": {**BLANK, "disk": [{"base": f"sf://upload/{self.own}/img"}]}}
         self.apply(groups=[group])
@@ -252,7 +246,7 @@ class NoSurprises(SfTest):
         self.assertEqual(("change group web: instance\n", 1),
                          (done.stdout, done.stderr.count("img refers to sf://label")))
         self.box(disk=[{"base": "img"}])
-        self.sf("label", "delete", "img")
+        self.client.call("DELETE", "/label/img")
         self.assertEqual("nothing to change\n", self.apply(groups=[group]).stdout)
         self.assertIn("reuses its previous image", self.warning("instance", "rebuild", "box"))
         self.assert_box_has(labelled)
@@ -330,7 +324,7 @@ class NoSurprises(SfTest):
         self.box(delete_after=86400)
         self.sf("instance", "delete-after", "box", "10m")
         self.sf("instance", "rebuild", "box")
-        box = {"name": "box", **BLANK, "delete_after": 86400, "metadata": {"a": "1"}}
+        box = {"name": "box", **BLANK, "delete_after": "1d", "metadata": {"a": "1"}}
         self.assertIn("box will be deleted at", self.apply("--dry-run", "--adopt", instances=[box]).stderr)
 
     def test_image_changes_only_the_image_and_other_flags_say_what_goes(self):

@@ -3,9 +3,11 @@
 import json
 
 from support import disk_images
-from support.cluster import slow, wait_for
+from support.cluster import core, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED
+
+pytestmark = core
 
 
 class Rebuild(RunTest):
@@ -51,12 +53,4 @@ class Rebuild(RunTest):
         for field in ("uuid", "ipv4", "macaddr", "floating", "open_ports", "published"):
             self.assertEqual(old["interfaces"][0][field], new["interfaces"][0][field])
         wait_for(lambda: not self.node.leftovers(old["uuid"]), 30, "the old instance is gone")
-        self.assertIs(True, self.node.set_aside()[old["uuid"]])
-
-    @slow
-    def test_ssh_waits_for_the_boot_and_finds_fresh_disks(self):
-        self.made("create", "box", self.tiny, "--memory", "128")
-        ssh = ("instance", "ssh", "-i", f"{self.home}/.ssh/id_ed25519", "box")
-        self.assertEqual("0\n", self.sf(*ssh, "touch /boot/mine; echo $?"))
-        self.made("rebuild", "box")
-        self.assertEqual("1\n", self.sf(*ssh, "test -e /boot/mine; echo $?"))
+        self.assertIn(old["uuid"], [one["uuid"] for one in self.client.call("GET", "/kept-disks")])

@@ -2,11 +2,12 @@
 """sf instance remove-key ends the logins with a key, and says where the key remains."""
 
 import json
+import os
 import subprocess
 
 from support.case import user_data
 from support.client import SSH_KEY
-from support.cluster import BOOT, SF, slow
+from support.cluster import BOOT, SF, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import USAGE
 from support.ssh_agent import make_key
@@ -43,8 +44,8 @@ class RemoveKey(RunTest):
 
         done = self.run_sf("instance", "remove-key", "box", str(self.file))
         self.assertNotEqual(0, done.returncode)
-        for text in ("in the user data", "the lab file course", "the config drive",
-                     "snapshots may bring the key back: monday\n", "undoing the last rebuild",
+        for text in ("in the user data", "the lab file course",
+                     "snapshots may bring the key back: monday\n", "a restore of kept disks",
                      "new members: herd\n", "these instances: twin\n", "but the guest may still have it"):
             self.assertIn(text, done.stderr)
         self.assertEqual(f"{SSH_KEY} bob", self.client.show("box")["ssh_key"])
@@ -56,6 +57,24 @@ class RemoveKey(RunTest):
         self.assertIn("not a complete public key", self.run_sf("instance", "remove-key", "other", SSH_KEY[:40]).stderr)
         self.fails(USAGE, "instance", "remove-key", "other", str(self.here / "absent.pub"))
         self.assertEqual(SSH_KEY, self.client.show("other")["ssh_key"])
+
+    def test_the_config_drive_that_qemu_has_open_loses_the_key_and_so_does_the_next_one(self) -> None:
+        self.create("box", ssh_key=f"{SSH_KEY}\n{self.key}", network=[{"network_uuid": "default"}])
+        uuid = self.client.show("box")["uuid"]
+        path = self.node.folder(uuid) / "config.iso"
+        opened = self.enterContext(path.open("rb"))
+        # A new interface replaces the file.
+        self.client.call("POST", "/instances/box/interfaces", {"network": {"network_uuid": "default"}})
+        wait_for(lambda: path.stat().st_ino != os.fstat(opened.fileno()).st_ino, 30, "the drive is replaced")
+
+        def keys() -> list[tuple[int, int]]:
+            opened.seek(0)
+            return [(drive.count(SSH_KEY.split()[1].encode()), drive.count(self.key.split()[1].encode()))
+                    for drive in (opened.read(), path.read_bytes())]
+
+        self.assertEqual([(2, 2), (2, 2)], keys())
+        self.client.call("POST", "/instances/box/remove-key", {"ssh_key": self.key})
+        wait_for(lambda: keys() == [(2, 0), (2, 0)], 20, "both drives have only the other key", lambda: str(keys()))
 
     def test_only_whole_keys_match_and_a_line_may_have_several(self) -> None:
         self.create("box", ssh_key=f"{SSH_KEY} bob\n{self.key}")
@@ -84,7 +103,7 @@ class RemoveKey(RunTest):
         self.sf("instance", "cancel", "box")
 
     @slow
-    def test_the_key_logs_in_to_no_account_and_a_rebuild_does_not_bring_it_back(self) -> None:
+    def test_the_key_logs_in_to_no_account_and_neither_a_reboot_nor_a_rebuild_brings_it_back(self) -> None:
         self.create("box", self.tiny, memory=128, side_channels=["sf-agent"], ssh_key=f"{SSH_KEY}\n{self.key}",
                     network=[{"network_uuid": "default"}])
         # The guest still boots.
@@ -108,6 +127,11 @@ class RemoveKey(RunTest):
         self.assertEqual((0, {"was_in_settings": False, "files": [], "keys": []}),
                          (again.returncode, json.loads(again.stdout)))
         self.assertEqual("", again.stderr)
+
+        uuid = self.client.show("box")["uuid"]
+        self.sf("instance", "reboot", "box")
+        self.client.wait_console(uuid, "(?s)TINY BOOTS=2.*TINY BOOTED", BOOT)
+        self.assertIn("Permission denied", self.log_in().stderr)
 
         self.sf("instance", "rebuild", "box")
         self.client.wait_console(self.client.show("box")["uuid"], "TINY BOOTED", BOOT)

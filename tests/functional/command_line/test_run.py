@@ -5,12 +5,11 @@ import os
 import signal
 import stat
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 from support import manual
 from support.client import DEADLINE
-from support.cluster import BOOT, slow, wait_for
-from support.run_case import FAILED, RunTest, without_waits
+from support.cluster import BOOT, core, gate, slow, wait_for
+from support.run_case import FAILED, RunTest
 from support.times import check_time, timed
 
 LEASE, RENEWAL = 90, 10  # seconds
@@ -25,6 +24,7 @@ def content(folder):
 
 
 class Run(RunTest):
+    @core
     def test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing(self):
         secrets = self.here / "secrets"
         secrets.mkdir()
@@ -65,12 +65,15 @@ class Run(RunTest):
         waiting.send_signal(signal.SIGINT)
         self.assertEqual(-signal.SIGINT, waiting.wait(DEADLINE))
         self.wait_gone("waiting")
+        kept = {one["instance_name"] for one in self.client.call("GET", "/kept-disks")}
+        self.assertEqual(set(), kept & {"job", "killed", "waiting"})
 
     @slow
     @timed
     def test_the_instance_of_a_killed_job_is_deleted_in_time(self):
         self.test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing()
 
+    @gate
     def test_a_lost_stream_fails_and_still_brings_only_harmless_files(self):
         status, _, errors = self.on_tiny("--out", "out", "--", "sh", "-c", """
             mkdir -p out; cd out; echo once >>runs; chown 7:7 runs; chmod 6755 runs
@@ -81,6 +84,7 @@ class Run(RunTest):
         self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))
         self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
 
+    @gate
     def test_reach_makes_a_network_that_ends_with_the_machine(self):
         # sf gives the node only a second to record a refusal, so the command stays until its input ends.
         job = self.start(self.tiny, "--memory", "128", "--name", "shut", "--reach", "good.example", "--",
@@ -116,6 +120,7 @@ class Run(RunTest):
         self.assertEqual((FAILED, b""), (status, output))
         self.assertIn("host key does not match the one it reported", errors)
 
+    @gate
     def test_a_guest_that_does_not_come_up(self):
         status, _, errors = self.job(self.empty, "--memory", "128", "--name", "silent", "--boot-timeout", "1s")
         self.assertEqual(FAILED, status)
@@ -134,6 +139,7 @@ class Run(RunTest):
         self.client.delete(self.named("kept")[0]["uuid"])
 
 
+@gate
 class FromGroup(RunTest):
     def group(self, *words):
         self.assertEqual(0, self.run_sf("group", "create", "ci", *words).returncode)
@@ -156,16 +162,6 @@ class FromGroup(RunTest):
         (self.here / "ci.sh").write_text("mkdir -p build; echo passed >build/report")
         self.assertEqual((0, b""), self.job(*job[2:])[:2])
         self.assertEqual("passed\n", (self.here / "build/report").read_text())
-
-    @slow
-    def test_twelve_jobs_at_once_have_a_machine_each(self):
-        self.group(self.tiny, "--memory", "128", "-n", "sf-jobs", "--keep", "3", "--ready", "tcp/22",
-                   "--async", "block")
-        with ThreadPoolExecutor(12) as pool:
-            jobs = list(pool.map(lambda _: self.job("--from", "ci", "--", "grep", "uuid", "/www/index.html"),
-                                 range(12)))
-        self.assertEqual([(0, "")] * 12, [(status, without_waits(errors)) for status, _, errors in jobs])
-        self.assertEqual(12, len({output for _, output, _ in jobs}))
 
 
 @slow

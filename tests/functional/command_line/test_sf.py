@@ -13,7 +13,7 @@ import time
 from support import disk_images
 from support.case import guest
 from support.client import DEADLINE, SSH_KEY
-from support.cluster import SF
+from support.cluster import SF, core
 from support.image_server import Held
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, UNREACHABLE, USAGE, SfTest
 
@@ -43,17 +43,18 @@ class CommandLine(SfTest):
     def test_a_screen_is_opened_by_remote_viewer_and_only_where_that_is(self):
         uuid = self.client.create("seen", self.empty)["uuid"]
         self.client.wait(uuid, "created")
-        self.assertIn("is not installed", self.fails(REFUSED, "instance", "vdiconsole", "seen",
-                                                     PATH="/nonexistent"))
+        self.assertIn("is not installed", self.fails(REFUSED, "instance", "screen", "seen", PATH="/nonexistent"))
         with tempfile.TemporaryDirectory() as folder:
             viewer, seen = pathlib.Path(folder) / "remote-viewer", pathlib.Path(folder) / "seen"
             viewer.write_text(f'#!/bin/sh\nstat -c "%a" "$1" >{seen}; cat "$1" >>{seen}\n')
             viewer.chmod(0o755)
-            self.sf("instance", "vdiconsole", "seen", PATH=f"{folder}:/bin", TMPDIR=folder)
-            self.assertRegex(seen.read_text(), r"\A600\n\[virt-viewer\]\n(.*\n)*password=\S+\n")
+            self.sf("instance", "screen", "seen", PATH=f"{folder}:/bin", TMPDIR=folder)
+            self.assertRegex(seen.read_text(), r"\A600\n\[virt-viewer\]\n")
+            self.assertRegex(self.sf("instance", "vdiconsolefile", "seen"),
+                             r"\A\[virt-viewer\]\n(.*\n)*password=\S+\n")
             self.assertEqual([], list(pathlib.Path(folder).rglob("*.vv")))
             viewer.write_text("#!/bin/sh\nexit 3\n")
-            self.assertIn("exited with an error", self.fails(REFUSED, "instance", "vdiconsole", "seen",
+            self.assertIn("exited with an error", self.fails(REFUSED, "instance", "screen", "seen",
                                                              PATH=f"{folder}:/bin"))
         self.client.delete(uuid)
 
@@ -79,6 +80,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                                                      PATH=f"{folder}:/bin"))
         self.client.delete(uuid)
 
+    @core
     def test_a_day_of_a_user_as_a_script(self):
         url = self.images.offer(self.path("debian.qcow2"), guest("tiny"))
         script = DAY.replace("http://example.com/debian.qcow2", url)
@@ -269,6 +271,12 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.wait_power(uuid, "on")
         self.client.delete(uuid)
 
+    def test_the_range_of_a_lifetime_is_given_in_days(self):
+        name = self.client.namespace
+        for words in (("invite", name), ("add-key", name, "long", "a long secret")):
+            self.assertIn("--expires is 9999 d, but must be between 1 s and 3660 d",
+                          self.run_sf("namespace", *words, "--expires", "9999d").stderr)
+
     def test_what_is_lent_has_limits_and_an_end(self):
         client = self.new_namespace()
         space = client.namespace
@@ -355,17 +363,9 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.fails(NOT_ALLOWED, "instance", "list", SHAKENFIST_KEY="other secret")
 
     def test_administrators_see_nodes(self):
-        self.assertIn("role/network-services", self.sf("node", "locks", client=self.admin))
-        self.assertIn("process_cpu_fraction_sf-node",
-                      self.sf("node", "processes", self.node.name, client=self.admin))
-        self.assertRegex(self.sf("node", "list", client=self.admin), r"\nh1 +\S+ +created ")
-        self.assertRegex(self.sf("node", "resources", "h1", client=self.admin), r"\nh1( +\d+){6}\n")
-        self.sf("node", "cpuhogs", "-t", "1000", client=self.admin)
-        self.assertRegex(self.fails(REFUSED, "node", "cpuhogs", "-t", "-1", client=self.admin),
-                         r"sf-node on node h1 is using \d+\.\d\d of a CPU")
-        self.assertNotIn("sf-node on", self.run_sf("node", "cpuhogs", "-t", "-1", "-i", "sf-node",
-                                                   client=self.admin).stderr)
-        self.fails(USAGE, "node", "cpuhogs", "-t", "much", client=self.admin)
+        self.assertIn("role/network-services", str(self.admin.call("GET", "/admin/locks")))
+        self.assertIn("process_cpu_fraction_sf-node", self.admin.call("GET", f"/nodes/{self.node.name}/processmetrics"))
+        self.assertRegex(self.sf("node", "list", client=self.admin), r"\nh1 +\S+ +created +\S+( +\d+){6} ")
         self.fails(NOT_FOUND, "node", "delete", "nobody", client=self.admin)
         self.run_sf("node", "drain", "h1", client=self.admin).check_returncode()  # It may name files of earlier tests.
         self.assertRegex(self.sf("node", "show", "h1", client=self.admin), r"Drained: +true\n")
@@ -385,14 +385,14 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                 done = subprocess.run(shell, env=self.environment(), text=True, capture_output=True,
                                       timeout=DEADLINE)
                 self.assertEqual(("front-door\n", ""), (done.stdout, done.stderr))
-        for words, completed in ((("bl",), "blob\n"), (("artifact", "up"), "upload\nuploads\n"),
+        for words, completed in ((("im",), "image\n"), (("image", "del"), "delete\ndelete-version\n"),
                                  (("instance", "snapshot", "x", "--kee"), "--keep\n"),
-                                 (("node", "cpu"), "")):  # Only the reference lists cpuhogs.
+                                 (("instance", "vdi"), "")):  # Only the reference lists vdiconsolefile.
             self.assertEqual(completed, self.sf("complete", "--", *words))
         self.sf("network", "delete", "front-door")
 
     def test_every_verb_explains_itself(self):
-        for noun in ("instance", "network", "interface", "namespace", "artifact", "blob", "label", "node"):
+        for noun in ("instance", "network", "interface", "namespace", "image", "node"):
             listed = self.sf(noun, "--help").partition("\nUsage:")[2]
             verbs = re.findall(r"^  ([a-z][a-z-]+)  ", listed, re.M)
             self.assertGreater(len(verbs), 2, listed)

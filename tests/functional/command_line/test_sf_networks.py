@@ -3,7 +3,10 @@
 
 import re
 
+from support.cluster import core
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
+
+pytestmark = core
 
 
 class Networks(SfTest):
@@ -16,6 +19,23 @@ class Networks(SfTest):
         self.assertIn("network busy is still used by user1", done.stderr)
         self.sf("network", "undelete", "busy")
         self.assertIn("created", self.sf("network", "show", "busy"))
+
+    def test_a_port_is_closed_on_the_named_network_or_else_on_all(self):
+        def published():
+            return [one["to"] for one in self.client.call("GET", "/instances/both/ports")]
+
+        names = ("first", "second", "third")
+        for name in names:
+            self.sf("network", "create", name)
+        made = self.client.create("both", self.empty, network=[{"network_uuid": name} for name in names])
+        self.addCleanup(self.client.delete, made["uuid"])
+        for target, name in enumerate(names, 1):
+            self.sf("instance", "publish", "both", f"9000:{target}", "--network", name)
+        self.sf("instance", "unpublish", "both", "9000", "--network", "second")
+        self.fails(NOT_FOUND, "instance", "unpublish", "both", "9000", "--network", "second")
+        self.assertEqual([1, 3], published())
+        self.sf("instance", "unpublish", "both", "9000")
+        self.assertEqual([], published())
 
     def test_an_instance_floats_by_its_name(self):
         self.sf("network", "create", "up", "10.7.0.0/24")
@@ -92,15 +112,15 @@ class Networks(SfTest):
         self.sf("network", "delete", "wide")
 
     def test_dns_records(self):
-        self.sf("network", "create", "named", "10.5.0.0/24", "--dns")
+        self.sf("network", "create", "named", "10.5.0.0/24")
         self.sf("network", "set-dns", "named", "db.internal", "10.5.0.9")
         self.assertRegex(self.sf("network", "dns", "named"), r"(?m)^db\.internal +10\.5\.0\.9$")
         self.fails(USAGE, "network", "set-dns", "named", "not_a_name", "10.5.0.9")
         self.sf("network", "delete-dns", "named", "db.internal")
         self.assertNotIn("db.internal", self.sf("network", "dns", "named"))
         self.sf("network", "delete", "named")
-        self.sf("network", "create", "nameless", "10.5.0.0/24")
-        self.assertIn("--dns", self.fails(REFUSED, "network", "set-dns", "nameless", "db", "10.5.0.9"))
+        self.sf("network", "create", "nameless", "10.5.0.0/24", "--no-dns")
+        self.assertIn("--no-dns", self.fails(REFUSED, "network", "set-dns", "nameless", "db", "10.5.0.9"))
         self.assertRegex(self.sf("network", "list"), r" nameless +\S+ +10\.5\.0\.0/24 +created\n")
         self.sf("network", "delete-all", "--confirm")
         self.assertNotIn("nameless", self.sf("network", "list"))

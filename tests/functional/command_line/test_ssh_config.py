@@ -11,9 +11,11 @@ import tarfile
 import urllib.request
 
 from support import manual
-from support.cluster import BOOT, SF, slow, wait_for
+from support.cluster import BOOT, SF, core, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import USAGE
+
+pytestmark = core
 
 
 class SshConfig(RunTest):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests sf status, sf events, logins and invitations. The tests of failures check what sf status says about those."""
+import csv
 import json
 import pathlib
 import shlex
@@ -7,8 +8,10 @@ import subprocess
 import tempfile
 import time
 
-from support.cluster import SF, SYSTEM_KEY, slow, wait_for
-from support.sf_program import NOT_FOUND, REFUSED, SfTest
+from support.cluster import SF, SYSTEM_KEY, core, slow, wait_for
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
+
+pytestmark = core
 
 
 def is_change(event):
@@ -53,6 +56,35 @@ class Status(SfTest):
             self.assertEqual(503, ann.request("POST", "/groups/pool/take", {"name": "job"}).status)
         self.assertEqual(before, ann.bare("GET", "/healthz").json["figures"]["failed_calls"])
 
+    def test_what_the_list_of_events_shows_works_as_a_filter(self):
+        ann = self.new_namespace()
+        uuid = ann.wait(ann.create("box")["uuid"], "created")["uuid"]
+        ann.call("POST", "/instances/box/deleteafter", {"delete_after": 1})
+        ann.wait(uuid, "deleted")
+
+        def found(*words, client=ann):
+            return {event["action"] for event in self.events(*words, client=client) if event["object"] == uuid}
+
+        shown = {row["by"] for row in csv.DictReader(self.sf("--simple", "events", "box", client=ann).splitlines())}
+        hers, = (by for by in shown if by.startswith(ann.namespace))
+        self.assertLessEqual({"timer", "reconciler"}, shown)
+        for by in shown:
+            with self.subTest(by):
+                listed = self.sf("--simple", "events", "box", "--by", by, client=ann)
+                self.assertEqual({by}, {row["by"] for row in csv.DictReader(listed.splitlines())})
+        key = hers.split()[0].split("/")[1]
+        self.assertEqual(found("--by", ann.namespace), found("--by", key))
+        self.assertEqual(set(), found("--by", f"{ann.namespace}/{key} from 192.0.2.99"))
+
+        everything = found("box")
+        tomorrow = time.strftime("%Y%m%d", time.gmtime(time.time() + 2 * 86400))
+        self.assertEqual(everything, found("--until", tomorrow))
+        self.assertEqual(everything, found("--until", "now"))
+        self.assertEqual(everything, found(f"{ann.namespace}/box", client=self.admin))
+        self.fails(NOT_FOUND, "events", f"{ann.namespace}/box")
+        for words in (("--by", ""), ("",), ("--type", ""), ("--until", "20271340")):
+            self.fails(USAGE, "events", *words)
+
     def test_events_say_who_acted_and_outlive_their_objects(self):
         ann = self.new_namespace()
         uuid = ann.wait(ann.create("box")["uuid"], "created")["uuid"]
@@ -80,7 +112,7 @@ class Status(SfTest):
         ann.log_in()
 
     def test_follow_prints_each_event_once(self):
-        client = self.new_namespace()
+        client = self.new_namespace(has_default_quota=True)
         with subprocess.Popen([SF, "--json", "events", "-f"], env=self.environment(client),
                               stdout=subprocess.PIPE) as sf:
             self.addCleanup(sf.kill)
@@ -103,16 +135,19 @@ class Status(SfTest):
         self.as_admin("namespace", "clean", name[1], "--confirm")
         self.assertEqual((0, 1), tuple(len(client.call("GET", "/instances")) for client in (self.client, ann)))
 
-    def test_everybody_uses_the_label_of_a_shared_image(self):
+    def test_everybody_uses_a_label_once_it_is_shared(self):
         artifact = self.admin.call("POST", "/artifacts",
                                    {"url": self.offer("shared", b"\0" * 510 + b"\x55\xaa" + b"s" * 512)})
-        self.admin.wait(artifact["uuid"], "created", kind="artifacts")
-        self.as_admin("label", "set", "for-all", artifact["source_url"])
-        self.addCleanup(self.as_admin, "label", "delete", "for-all")
-        self.addCleanup(self.as_admin, "artifact", "delete", artifact["uuid"])
+        blob = self.admin.wait(artifact["uuid"], "created", kind="artifacts")["blob_uuid"]
+        self.admin.call("POST", "/label/for-all", {"blob_uuid": blob})
+        self.addCleanup(self.admin.call, "DELETE", "/label/for-all")
+        self.addCleanup(self.admin.call, "DELETE", f"/artifacts/{artifact['uuid']}")
         request = {"name": "a", "cpus": 1, "memory": 64, "disk": [{"base": "label:for-all"}], "dry_run": True}
         self.client.refused(404, "POST", "/instances", request)
         self.admin.call("POST", f"/artifacts/{artifact['uuid']}/share")
+        self.client.refused(404, "POST", "/instances", request)
+        label = self.admin.call("GET", "/label/for-all")
+        self.admin.call("POST", f"/artifacts/{label['uuid']}/share")
         self.client.call("POST", "/instances", request)
 
     def test_an_invitation_is_one_line_and_logins_are_kept(self):

@@ -6,7 +6,7 @@ import re
 import time
 
 from support.client import Client
-from support.cluster import Node, wait_for
+from support.cluster import Node, core, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
 BLANK = ("--disk", "1", "--force", "1", "64")
@@ -75,22 +75,24 @@ class Tags(SfTest):
         self.bed.sql(self.node.database, f"""UPDATE instances SET metadata = '{{"tags": [" s ", ""]}}'
                                              WHERE uuid = '{self.create("odd", "old")}'""")
         self.sf("instance", "set-metadata", "odd", "k", "v")  # The node then reads the row again.
-        for tag, listed in (("s\r", 1), (" s ", 1), ("", 0)):
+        for tag, listed in (("s\r", 1), (" s ", 1), ("t", 0)):
             self.assertEqual(listed, self.sf("instance", "list", "--tag", tag).count("odd"), repr(tag))
+        self.assertEqual([], self.client.call("GET", "/instances", {"tag": ""}))
         self.assertEqual("", self.sf("instance", "untag", "odd", "s", ""))
 
-    def test_a_clone_takes_more_tags_and_a_lab_file_is_warned_of(self) -> None:
+    def test_a_clone_has_only_its_own_tags_and_a_lab_file_is_warned_of(self) -> None:
         lab = "name: lab\ninstances:\n- {name: db, cpus: 1, memory: 128, disk: [{size: 1}], network: []}\n"
         self.sf("apply", "-", stdin=lab)
         db = self.client.show("db")["uuid"]
         self.warns("the next sf apply resets its tags", "instance", "tag", "db", "old")
         self.take_snapshot(db, "now")
         self.sf("instance", "create", "copy", "--snapshot", "db/now", "--tag", "new", "-I", "")
-        self.assertEqual(["old", "new"], self.client.show("copy")["metadata"]["tags"])
+        self.assertEqual(["new"], self.client.show("copy")["metadata"]["tags"])
         self.sf("apply", "-", stdin=lab)
         self.assertNotIn("tags", self.client.show(db)["metadata"])
         self.assertEqual("created", self.client.show(db)["state"])
 
+    @core
     def test_a_selection_covers_one_namespace_and_skips_members(self) -> None:
         ann, stranger = self.invite("ann"), self.new_namespace()
         for name, tag, client in (("a", "lesson4", None), ("b", "lesson4", None), ("longer", "lesson40", None),
@@ -104,8 +106,9 @@ class Tags(SfTest):
         everything = self.powered_on()
 
         for verb in ("start", "stop", "poweroff", "reboot", "delete"):
-            for tag in ("", " ", "lesson"):
-                self.assertIn("no instance", self.fails(NOT_FOUND, "instance", verb, "--tag", tag))
+            for tag in ("", " "):
+                self.assertIn("--tag is empty", self.fails(USAGE, "instance", verb, "--tag", tag))
+            self.assertIn("no instance", self.fails(NOT_FOUND, "instance", verb, "--tag", "lesson"))
             self.assertIn("instance is required", self.fails(USAGE, "instance", verb))
             self.fails(USAGE, "instance", verb, "a", "--tag", "lesson4")
             self.fails(USAGE, "instance", verb, "a", "--children")

@@ -10,11 +10,12 @@ import pty
 import subprocess
 
 from support import disk_images
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, core, slow, wait_for
 from support.galera import Load
 from support.manual import commands
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 # The commands of the manual, without the name of the file.
 BACKUP, RESTORE = [words[1:-1] for words in commands("Backup and restore")]
 BYTES = b"what somebody has uploaded\n" * 5000

@@ -14,6 +14,7 @@ from collections.abc import Callable
 
 from support import damage, saved_directory
 from support.cluster import Node, slow, wait_for
+from support.offsite import daily_schedule, offsite_script
 from support.small_disk import small_disk
 from support.three_nodes import ThreeNodes
 
@@ -61,9 +62,7 @@ class BackupFolder(ThreeNodes):
         self.addCleanup(self.bed.sql, self.database, f"DELETE FROM cluster WHERE name = '{name}'")
 
     def schedule(self, hours_ago: int = 0) -> None:
-        """These hosts have no systemd, so only tests/package/revival can use --daily."""
-        self.set_row("backup_schedule", json.dumps({"node": self.first.name, "directory": FOLDER, "keep_days": 14,
-                                                    "enabled_at": int(time.time()) - hours_ago * 3600, "saved_at": 0}))
+        self.set_row("backup_schedule", daily_schedule(self.first, FOLDER, hours_ago))
 
     def run_timer(self, status: int = 0) -> str:
         done = self.first.tool("backup", "--scheduled")
@@ -199,6 +198,46 @@ class BackupFolder(ThreeNodes):
         wait_status(late=0, old=1)
         self.assertRegex(self.second.status()[1], "Notice: .*400 days old")
         self.assertEqual(then, self.second.figure("backup_timestamp_seconds"))
+
+    def test_an_unprotected_cluster_says_so_until_the_operator_decides(self) -> None:
+        def wait_notices(*names: str) -> None:
+            def found() -> tuple[str, ...]:
+                self.second.client().call("GET", "/nodes")  # An idle node reads the settings only every 10 s.
+                notices = self.client.call("GET", "/status")["notices"]
+                return tuple(one["name"] for one in notices if one["name"] in ("NoBackup", "NoNotifications"))
+
+            wait_for(lambda: found() == names, 15, f"the notices are {names}", found)
+
+        self.bed.sql(self.database,
+                     "DELETE FROM cluster WHERE name IN ('saved_at', 'backup_schedule', 'notifications')")
+        wait_notices("NoBackup", "NoNotifications")
+        _, text, _ = wait_for(lambda: (said := self.first.status())[0] == 0 and said, 30, "there is no problem",
+                              lambda: self.first.status()[1])
+        self.assertRegex(text, r"(?s)Notice: the cluster has no backup\n.*notify --off.*\nAll else is well\.\n$")
+        self.first.tool("notify", "--off")
+        wait_notices("NoBackup")
+        self.first.tool("backup", "--off")
+        wait_notices()
+
+    def test_only_a_script_of_root_runs_and_it_cannot_vanish_unnoticed(self) -> None:
+        self.save()
+        self.schedule()
+        with offsite_script(self.first, '#!/bin/sh\necho "copied $1"') as script:
+            self.assertIn(f"copied {FOLDER}\n", self.run_timer())
+            for mode, owner in ((0o775, 0), (0o755, 1000)):
+                script.chmod(mode)
+                os.chown(script, owner, 0)
+                self.assertRegex(self.run_timer(status=1), r"(?s)^(?!.*copied /).*offsite-copy must belong to root")
+        self.assertIn("cannot find /etc/shakenfist/offsite-copy", self.run_timer(status=1))
+        self.second.wait_problem(f"the last off-site copy failed; {FOLDER} on node {self.first.name}", 15)
+
+    def test_a_backup_follows_one_that_a_wrong_clock_has_dated_a_year_ahead(self) -> None:
+        self.save()
+        misdated = self.backdate_newest(-365)
+        self.save()
+        last, = set(self.folder.glob("*.backup")) - {misdated}
+        head = json.loads(last.read_bytes().partition(b"\n")[0])
+        self.assertGreater(head["sequence"], time.time() + 364 * 86400)
 
     def test_a_repeat_reads_only_new_files_and_only_prune_deletes(self) -> None:
         near, far = self.upload(self.first, "near"), self.upload(self.second, "far")

@@ -9,8 +9,9 @@ import tempfile
 from instances.test_restore import MarkedBox
 from model import marks
 from support import manual, saved_directory
-from support.cluster import BUILD, slow, wait_for
+from support.cluster import BUILD, gate, slow, wait_for
 
+pytestmark = gate
 DIRECTORY = "/srv/saved-snapshots"
 
 

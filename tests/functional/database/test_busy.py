@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a cluster with many jobs, events, keys and networks stores, and what it removes."""
 
-import json
 import pathlib
 import tempfile
 
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.crowd import uuid
 from support.farm import OPTIONS, TENANT, Farm, Tenant
 from support.query_log import QueryLog
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Busy(ThreeNodes):
@@ -82,11 +83,11 @@ class Busy(ThreeNodes):
         wait_for(lambda: network in file.read_text(), 20, "the change is saved")
         self.assertTrue(file.read_text().startswith(before))
         self.other.kill()
+        saved = file.read_text()
         self.other.start({"SQL_URL": f"mysql://sf:sf@127.0.0.1:1/{self.database}"})
         self.assertEqual("saved", self.other.client().call("GET", f"/networks/{network}")["name"])
         self.other.stop()
-        _, whole = file.read_text().splitlines()
-        self.assertIn(network, [one["uuid"] for one in json.loads(whole)["networks"]])
+        self.assertEqual(saved, file.read_text())
 
     def test_the_reasons_for_a_placement_are_compressed_once_all_nodes_can_read_that(self) -> None:
         def stored_bytes() -> int:
@@ -188,6 +189,8 @@ class Busy(ThreeNodes):
                 self.client.call("PUT", f"{path}/metadata/k", {"value": value})
             self.client.call("DELETE", paths[0])
             self.tenant.delete(instance["uuid"])
+            self.assertEqual({"k": value}, self.client.call("GET", f"{paths[1]}/metadata"), "an undo needs it")
+            self.client.erase_kept_disks()
             self.assertEqual([kept] * 3, [self.client.call("GET", f"{path}/metadata") for path in paths])
         for path in paths:
             self.assertIn("is deleted", self.client.refused(400, "PUT", f"{path}/metadata/k", {"value": value}))

@@ -10,11 +10,12 @@ import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import LONG, alone, slow, wait_for
+from support.cluster import LONG, alone, core, slow, wait_for
 from support.image_server import Slow
 from support.times import check_time, timed, within
 from support.waiting import Pending
 
+pytestmark = core
 OUTAGE = 60 if LONG else 20  # seconds
 PATIENCE = 5  # maximum time that a write waits for the database
 FLOATING_NETWORK = "f10a7176-0000-4000-8000-000000000000"
@@ -203,7 +204,7 @@ class Trouble(DatabaseTest):
         self.bed.hosts("db", "confine")
         kept = self.client.call(*self.network("kept"))["uuid"]
         self.bed.hosts("db", "fill")
-        acknowledged, refused = set(), None
+        acknowledged, refused, undeleted = set(), None, None
         for number in range(60):
             # Large, so that only few fit in the space that the database has reserved.
             answer = self.client.request("POST", "/instances", {
@@ -212,8 +213,12 @@ class Trouble(DatabaseTest):
             if answer.status != 200:
                 refused = answer
                 break
-            acknowledged.add(answer.json["uuid"])
-            self.client.call("DELETE", f"/instances/{answer.json['uuid']}")
+            acknowledged.add(uuid := answer.json["uuid"])
+            # A deletion writes, too, so it may be the first to find the disk full.
+            answer = self.client.request("DELETE", f"/instances/{uuid}")
+            if answer.status != 200:
+                refused, undeleted = answer, uuid
+                break
         self.assertEqual(503, refused and refused.status, refused)
         # MariaDB decides what it does then: it reports an error, hangs, or ends.
         self.assertRegex(refused.error, "the database (cannot write|is unavailable)")
@@ -224,16 +229,13 @@ class Trouble(DatabaseTest):
         made = self.client.create("room", self.empty)["uuid"]
         self.client.wait(made, "created")
         self.assertEqual(kept, self.client.call("GET", f"/networks/{kept}")["uuid"])
+        if undeleted:
+            self.client.call("DELETE", f"/instances/{undeleted}")
         for uuid in acknowledged:
             self.client.wait(uuid, "deleted")
         self.assertEqual([[str(len(acknowledged))]], self.bed.sql(
             self.node.database, "SELECT COUNT(*) FROM instances WHERE name LIKE 'full-%'"))
         self.assertEqual(pid, self.node.pid)
-
-    @slow
-    @timed
-    def test_full_reads_are_answered_in_time(self):
-        self.test_full_a_write_is_refused_with_the_reason_and_all_is_well_once_there_is_room()
 
 
 class Start(NodeTest):

@@ -5,10 +5,11 @@ import concurrent.futures
 import urllib.parse
 
 from support.client import Answer
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, core, slow, wait_for
 from support.far_line import FarLine
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 DELAY = 0.01
 BOX = {"name": "box", "cpus": 1, "memory": 32, "disk": [{"size": 1}], "placed_on": "distance-2"}
 

@@ -2,17 +2,20 @@
 """The database is a Galera cluster. Its servers are killed, frozen and started again, one after the
 other, while nodes write. All nodes use the same server, and no acknowledged write is lost."""
 
+import concurrent.futures
 import re
 import threading
 import time
 
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, core, slow, wait_for
 from support.galera import SERVERS, GaleraBed, Load
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 FAILOVER = 15  # maximum seconds without an acknowledged write, on a busy machine
 RETURN = 20    # maximum seconds until all nodes are back on the first server, on a busy machine
+RACES = 6
 
 
 class Galera(ThreeNodes):
@@ -118,15 +121,61 @@ class Galera(ThreeNodes):
             self.assertEqual(set(), {path.split("/")[2] for path in load.made} - rows, server)
         self.delete_all()
 
-    def test_writers_on_two_servers_who_change_one_row_lose_nothing(self):
-        """Galera finds some conflicts only at the commit. The node then
-        repeats the change unnoticed."""
+    def use_two_servers(self):
         other = self.nodes[1]
         other.stop()
         other.start({"SQL_URL": self.bed.sql_url(self.database, (2, 1, 3))})
         self.addCleanup(other.start)
         self.addCleanup(other.stop)
         self.assertEqual([1, 2, 1], self.servers_in_use())
+
+    def race(self, path, bodies):
+        """Sends a request through each of two servers at once, in several rounds. Returns the pairs of statuses."""
+        clients = [node.client() for node in self.nodes[:2]]
+        for client in clients:
+            client.log_in()
+        outcomes = set()
+        for turn in range(RACES):
+            wanted = bodies(turn)
+            with concurrent.futures.ThreadPoolExecutor(2) as pool:
+                answers = list(pool.map(lambda client, body: client.request("POST", path, body), clients, wanted))
+            outcomes.add(tuple(sorted(answer.status for answer in answers)))
+            # The other server may not have the winner's row yet.
+            for client, answer in zip(clients, answers):
+                if answer.status == 200 and path == "/instances":
+                    client.delete(answer.json["uuid"])
+                elif answer.status == 200:
+                    client.call("DELETE", f"{path}/{answer.json['uuid']}")
+        return outcomes
+
+    def test_writers_on_two_servers_cannot_both_take_a_name_a_quota_or_a_node(self):
+        self.use_two_servers()
+        self.wait_well()
+        admin = self.nodes[0].client()
+        for name in ("ann", "bob"):
+            admin.call("POST", "/auth/namespaces", {"namespace": name})
+            admin.call("PUT", f"/auth/namespaces/{name}/limits", {"disk": None, "networks": 1})
+        first, second = (node.name for node in self.nodes[:2])
+        most = admin.call("GET", f"/nodes/{first}")["limit"]["disk_gb"] * 2 // 3
+
+        def box(name, namespace, node, size=1):
+            return {"name": name, "namespace": namespace, "placed_on": node, "cpus": 1, "memory": 64,
+                    "disk": [{"size": size}], "network": [], "unique_name": True}
+
+        def network(name):
+            return {"name": name, "namespace": "bob", "netblock": "10.17.0.0/24", "provide_dhcp": False,
+                    "provide_nat": False}
+
+        self.assertEqual({"name": {(200, 409)}, "quota": {(200, 507)}, "node": {(200, 507)}}, {
+            "name": self.race("/instances", lambda turn: [box(f"n{turn}", "ann", node) for node in (first, second)]),
+            "quota": self.race("/networks", lambda turn: [network(f"{side}{turn}") for side in "ab"]),
+            "node": self.race("/instances",
+                              lambda turn: [box(f"c{turn}", name, first, most) for name in ("ann", "bob")])})
+
+    def test_writers_on_two_servers_who_change_one_row_lose_nothing(self):
+        """Galera finds some conflicts only at the commit. The node then
+        repeats the change unnoticed."""
+        self.use_two_servers()
         network = self.nodes[0].client().call("POST", "/networks", {
             "name": "contended", "netblock": "10.16.0.0/24", "provide_dhcp": False,
             "provide_nat": False})["uuid"]
@@ -147,13 +196,33 @@ class Galera(ThreeNodes):
         for thread in writers:
             thread.join()
         self.assertEqual([], wrong)
+
+        def found():
+            return self.nodes[0].client().call("GET", f"/networks/{network}/metadata")
+
         # The first node answers from rows that may lack the last writes of the second one.
-        found = lambda: self.nodes[0].client().call("GET", f"/networks/{network}/metadata")
         wait_for(lambda: len(found()) == 120, 5, "all 120 keys are there", found)
         conflicts = self.conflicts() - before
         print(f"{conflicts} conflicts", end=" ", flush=True)
         self.assertGreater(conflicts, 0)
         self.delete_all()
+
+    def test_followers_on_two_servers_get_no_error_for_a_conflict(self):
+        """Each follower numbers the new events, and so writes the same row as the other."""
+        self.use_two_servers()
+        before = self.conflicts()
+
+        def follow(node):
+            client, wrong = node.client(), []
+            for number in range(40):
+                client.call("POST", "/auth/namespaces", {"namespace": f"{node.name}-{number}"})
+                if (answer := client.request("GET", "/events?after=now")).status != 200:
+                    wrong.append(repr(answer))
+            return wrong
+
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            self.assertEqual([[], []], list(pool.map(follow, self.nodes[:2])))
+        self.assertGreater(self.conflicts(), before)
 
     def conflicts(self):
         return sum(self.bed.counted(variable, server) for server in (1, 2)

@@ -6,8 +6,10 @@ import os
 import subprocess
 
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class LostFound(ThreeNodes):
@@ -98,7 +100,8 @@ class LostFound(ThreeNodes):
             self.client.wait(uuid, "deleted")
             wait_for(lambda uuid=uuid: not self.node.folder(uuid).exists(), 30, "its folder has gone")
         stays = {entry["id"]: entry["seconds_left"] is None for entry in json.loads(self.tool("lost-found", "--json"))}
-        self.assertEqual({rebuilt: True, expired: True, timely: False}, stays)
+        self.assertEqual({rebuilt: True, expired: True}, stays)
+        self.assertEqual({timely}, self.node.kept() & {rebuilt, expired, timely})
         self.assert_whole(rebuilt[:8])
         self.assert_whole("system/expired")
 

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from support import disk_images
-from support.cluster import LONG, ROOT, Node, cluster, slow, wait_for
+from support.cluster import ROOT, Node, cluster, slow, wait_for
 from support.galera import Load
 from support.three_nodes import ThreeNodes
 from support.times import timed
@@ -146,13 +146,15 @@ class MySql(ThreeNodes):
         client.delete(kept)
 
 
-@unittest.skipUnless(LONG and shutil.which("micromamba"), "needs micromamba, and takes minutes: SF_LONG=1")
+@slow
+@unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
 class MySql84(MySql):
     prefix, port = "mysql84", 16600
     version, says = ("8.4",), "8.4."
 
 
-@unittest.skipUnless(LONG and shutil.which("micromamba"), "needs micromamba, and takes minutes: SF_LONG=1")
+@slow
+@unittest.skipUnless(shutil.which("micromamba"), "needs micromamba")
 class MySql80(MySql):
     prefix, port = "mysql80", 16700
     version, says = ("8.0",), "8.0."

@@ -49,7 +49,7 @@ class SavedCache(ThreeNodes):
         self.open_to(OFFICE, VISITOR)
 
     def open_to(self, *hosts: str) -> None:
-        self.client.call("POST", "/instances/web/restricted-ports",
+        self.client.call("POST", "/instances/web/ports",
                          {"port": PORT, "from": [self.bed.address(host) for host in hosts]})
 
     def serve(self) -> None:

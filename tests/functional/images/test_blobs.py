@@ -6,8 +6,10 @@ import random
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class Blobs(ThreeNodes):

@@ -8,10 +8,11 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 SOON = 15  # seconds, for a busy machine; an idle cluster takes two or three
 
 
@@ -279,3 +280,24 @@ class OneCopy(ThreeNodes):
         self.assertEqual([self.nodes[0].name],
                          self.here.call("GET", f"/blobs/{blob}")["locations"])
         self.here.delete(uuid)
+
+
+@gate
+class ShortSilence(ThreeNodes):
+    prefix, port = "silence", 14780
+    options = {"BLOB_COPIES": "1"}
+    hosts = ("h1", "h2")
+
+    def test_the_problem_ends_when_a_node_answers_before_it_counts_as_dead(self) -> None:
+        self.wait_well()
+        watcher, holder = self.nodes
+        client = holder.client()
+        client.call("POST", "/artifacts/upload/only", {"upload_uuid": client.begin_upload(b"only")})
+        holder.freeze()
+        try:
+            wait_for(lambda: self.states(watcher)[holder.name] in ("unreachable", "dead"), 15, "it is silent")
+            watcher.client().call("POST", f"/nodes/{watcher.name}/drain")  # This causes a plan at once.
+            wait_for(lambda: watcher.figure("blobs_out_of_reach") == 1, 15, "the file is out of reach")
+        finally:
+            holder.thaw()
+        wait_for(lambda: watcher.figure("blobs_out_of_reach") == 0, 35, "the file is in reach again")

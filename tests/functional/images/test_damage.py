@@ -12,8 +12,10 @@ import time
 from instances.test_restore import MarkedBox
 from model import marks
 from support import damage, disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, slow, wait_for
 from support.sf_program import REFUSED
+
+pytestmark = core
 
 
 class DamageCase(MarkedBox):
@@ -54,7 +56,7 @@ class Damage(DamageCase):
         here, _ = self.replicas(self.first_disk())
         for _ in ("only stored", "also cached"):
             damage.change_mark(here, written[0])
-            self.rebuild("--snapshot", "before")
+            self.return_to("before")
             self.assertEqual(written, self.read())
         damage.change_mark(self.node.storage / f"images/{here.name}.qcow2", written[0])
         self.assertNotEqual(written, self.read())
@@ -70,7 +72,7 @@ class Damage(DamageCase):
         here, _ = self.replicas(blob)
         damage.change_byte(here, 5)
         with tempfile.TemporaryDirectory() as directory:
-            self.assertIn("from the start", self.fails(REFUSED, "artifact", "download", "file", f"{directory}/file"))
+            self.assertIn("from the start", self.fails(REFUSED, "image", "download", "file", f"{directory}/file"))
             self.assertEqual([], os.listdir(directory))
         self.assertEqual(data, damage.download(self.client, blob))
         wait_for(lambda: damage.is_good(here), 30, "it is repaired", self.node.tail)

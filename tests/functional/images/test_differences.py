@@ -1,17 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """Snapshots that are differences. Each one is compared with a full copy of the same moment."""
 
+import contextlib
+import fcntl
+import json
 import os
 import pathlib
 import random
 import signal
 import subprocess
 import tempfile
+import threading
+import time
 
-from support import disk_images
-from support.cluster import Node, cluster, slow, wait_for
+from support import damage, disk_images
+from support.case import guest
+from support.cluster import BOOT, Node, cluster, core, gate, slow, wait_for
 from support.live_disks import CLUSTER, run_io
-from support.sf_program import SfCommands
+from support.sf_program import REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
 DEVICES = ("vda", "vdc")
@@ -94,12 +100,12 @@ class RunningBox(SfCommands, ThreeNodes):
         self.assert_intact(name)
         return taken["base_size"] > 0
 
-    def restore(self, name: str, *flags: str) -> None:
+    def restore(self, name: str, *flags: str, devices: tuple[str, ...] = DEVICES) -> None:
         done = self.run_sf("instance", "restore", "box", name, "--yes", *flags)
         self.assertEqual(0, done.returncode, done.stderr)
         self.find_box()
         self.copy_in_full("restored")
-        for device in DEVICES:
+        for device in devices:
             self.assert_same(self.copies / f"restored-{device}", self.copies / f"{name}-{device}")
 
     def undo(self) -> None:
@@ -157,6 +163,7 @@ class Differences(RunningBox):
     def freed_by(self, name: str) -> int:
         return self.client.call("DELETE", f"{SNAPSHOTS}/{name}")["freed"]
 
+    @core
     def test_a_difference_outlives_the_snapshot_that_it_adds_to(self) -> None:
         self.assertFalse(self.take("full"))
         self.change()
@@ -172,6 +179,83 @@ class Differences(RunningBox):
         self.restore("second", "-p", self.node.name)
         self.assertFalse(self.take("after-the-restore"))
         self.assertEqual(second["size"] + full["size"], self.freed_by("second"))
+
+    def test_discarded_ranges_count_as_no_data(self) -> None:
+        def execute(line: str) -> None:
+            self.assertEqual("done\n", self.sf("instance", "execute", "box", f"{line} && sync && echo done"))
+            run_io(self.host, self.domain, "vdc")  # sync flushes no disk without a file system.
+
+        self.client.delete(self.uuid)
+        tiny = cluster().images.offer("/differences/tiny", guest("tiny"))
+        self.client.create("box", disk=[{"base": tiny}, {"size": 1}], memory=128, side_channels=["sf-agent"],
+                           placed_on=self.host.name)
+        self.find_box()
+        wait_for(lambda: self.client.show("box")["agent_state"] == "ready", BOOT, "the agent is ready")
+        execute("yes old | head -c 2097152 >/dev/vdc")
+        self.assertFalse(self.take("full"))
+        execute("blkdiscard -o 1048576 -l 524288000 /dev/vdc && echo new | dd of=/dev/vdc bs=1M seek=100 2>/dev/null")
+        self.assertTrue(self.take("trimmed"), self.host.tail())
+        self.assertLess(self.client.call("GET", SNAPSHOTS)[-1]["size"], 2 << 20)
+        self.restore("trimmed", devices=("vdc",))  # The guest writes to vda as it boots.
+        read = f"-cread -q -P {ord('o')} 0 1", "-cread -q -P 0 1M 1M", f"-cread -q -P {ord('n')} 100M 1"
+        subprocess.run(["qemu-io", "-r", *read, self.copies / "restored-vdc"], check=True)
+
+    def test_a_difference_that_outgrows_a_fifth_becomes_a_full_copy(self) -> None:
+        self.assertFalse(self.take("full"))
+        run_io(self.host, self.domain, "vdc", "discard -q 64M 512M", "write -q -P 9 0 48M")
+        self.assertFalse(self.take("large"))
+        self.change()
+        self.assertTrue(self.take("small"))
+        self.assertEqual(1, len(self.checkpoints()))
+
+    def replicas_of_base(self) -> list[pathlib.Path]:
+        """Takes a full copy and a difference. Returns the files of the first disk's base, once both nodes have it."""
+        self.take("full")
+        self.change()
+        self.assertTrue(self.take("difference"))
+        path = f"/blobs/{self.client.call('GET', SNAPSHOTS)[0]['disks'][0]['blob_uuid']}"
+        wait_for(lambda: len(self.client.call("GET", path)["locations"]) == 2, 45, "both nodes have the base")
+        return [node.storage / "blobs" / self.client.call("GET", path)["sha256"] for node in self.nodes]
+
+    def test_a_restore_from_a_damaged_base_leaves_the_guest_running(self) -> None:
+        qemu = self.host.qemu(self.uuid)
+        for file in self.replicas_of_base():
+            damage.change_byte(file, file.stat().st_size // 2)
+        self.assertIn("is damaged", self.fails(REFUSED, "instance", "restore", "box", "difference", "--yes"))
+        box = self.client.show("box")
+        self.assertEqual((self.uuid, "created", qemu), (box["uuid"], box["state"], self.host.qemu(self.uuid)))
+        self.assertEqual([True, True], [bool(one["error_message"]) for one in self.client.call("GET", SNAPSHOTS)])
+        self.assertFalse(self.take("next"))
+        for name in ("difference", "full"):
+            self.freed_by(name)
+        # A damaged file stays a problem until it is removed.
+        for node in self.nodes:
+            for file in (node.storage / "blobs").glob("?" * 64):
+                if not damage.is_good(file):
+                    file.unlink(missing_ok=True)
+
+    @gate
+    def test_a_restore_waits_for_a_slow_verification(self) -> None:
+        files = self.replicas_of_base()
+        self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
+        with contextlib.ExitStack() as leases:
+            for file in files:  # Nobody else can open a file with a lease.
+                fcntl.fcntl(leases.enter_context(file.open("rb")), fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            answer = self.client.request("POST", "/instances/box/restore", {"snapshot": "difference"})
+            self.assertEqual((406, "verifying"), (answer.status, answer.json["reason"]))
+            self.assertEqual(self.uuid, self.client.show("box")["uuid"])
+            threading.Timer(12, leases.close).start()  # By then, sf has got a 406, too.
+            self.restore("difference", "--async", "continue")
+
+    @gate
+    def test_a_base_is_scrubbed_each_week(self) -> None:
+        _, file = self.replicas_of_base()
+        self.host.stop()
+        damage.change_byte(file, file.stat().st_size // 2)
+        for name in ("scrub.json", "scrub-bases.json"):
+            (self.host.storage / name).write_text(json.dumps({"began_at": time.time() - 8 * 86400}))
+        self.host.start()
+        wait_for(lambda: damage.is_good(file), 60, "the base is repaired", self.host.tail)
 
     @slow
     def test_any_doubt_leads_to_one_full_copy(self) -> None:

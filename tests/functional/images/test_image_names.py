@@ -8,8 +8,10 @@ import subprocess
 import tempfile
 
 from support import disk_images
-from support.cluster import SF, Node, cluster
+from support.cluster import SF, Node, cluster, core, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
+
+pytestmark = core
 
 
 class ImageNames(SfTest):
@@ -31,6 +33,11 @@ class ImageNames(SfTest):
     def as_system(self, *words):
         return self.sf(*words, client=self.admin)
 
+    def upload(self, client, name, **fields):
+        """The upload is deleted at the end, because a shared one would reach other tests."""
+        uuid = client.upload(name, pathlib.Path(self.file()).read_bytes(), **fields)["uuid"]
+        self.addCleanup(client.request, "DELETE", f"/artifacts/{uuid}")
+
     def blob_of_disk(self, name):
         """Returns the blob that the API makes a disk of this name from."""
         made = self.client.call("POST", "/instances", {"name": "box", "image": name, "memory": 64, "network": []})
@@ -39,13 +46,12 @@ class ImageNames(SfTest):
 
     def test_a_name_means_what_the_list_says_in_the_order_of_the_manual(self):
         name, own = f"2-{self.client.namespace}", self.client.namespace
-        self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
-        self.addCleanup(self.as_system, "label", "delete", name)
-        self.as_system("artifact", "upload", self.file(), name, "--shared")
+        self.addCleanup(self.admin.call, "DELETE", f"/label/{name}")
+        self.upload(self.admin, name, shared=True)
         self.warns("previously referred to sf://upload/", "image", "add", name, self.file(), client=self.admin)
         steps = ((lambda: None, f"sf://upload/system/{name}"),
                  (lambda: self.as_system("image", "share", name), f"sf://label/system/{name}"),
-                 (lambda: self.sf("artifact", "upload", self.file(), name), f"sf://upload/{own}/{name}"),
+                 (lambda: self.upload(self.client, name), f"sf://upload/{own}/{name}"),
                  (lambda: self.warns("previously referred to sf://upload/", "image", "add", name, self.file()),
                   f"sf://label/{own}/{name}"))
         for step, meaning in steps:
@@ -58,7 +64,8 @@ class ImageNames(SfTest):
         self.assertIn("only that namespace can change it",
                       self.fails(REFUSED, "image", "rm", f"sf://label/system/{name}"))
 
-        self.assertIn("cirros refers to a vendor image", self.run_sf("label", "set", "cirros", name).stderr)
+        answer = self.client.request("POST", "/label/cirros", {"blob_uuid": self.listed()[name]["blob_uuid"]})
+        self.assertIn("cirros refers to a vendor image", answer.warning)
         self.assertEqual(("short_name", "label"),
                          tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
 
@@ -88,6 +95,9 @@ class ImageNames(SfTest):
         self.assertEqual([404, 200, 200],
                          [reader.request("GET", f"/blobs/{blob}/data").status for blob in (secret, clean, later)])
         self.assertNotIn(secret, str(reader.call("GET", "/artifacts")))
+        self.assertEqual([{secret, clean, later}, {clean, later}],
+                         [{one["extra"].get("blob_uuid") for one in client.call("GET", f"{path}/events")} - {None}
+                          for client in (owner, reader)])
 
         # The first version stays private even when it is the newest again.
         for index in (3, 2):
@@ -101,11 +111,24 @@ class ImageNames(SfTest):
 
     def test_an_upload_that_shares_its_name_shares_only_itself(self):
         name = f"upload-{self.client.namespace}"
-        self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
-        self.as_system("artifact", "upload", self.file(), name)
-        self.as_system("artifact", "upload", self.file(), name, "--shared")
+        self.upload(self.admin, name)
+        self.upload(self.admin, name, shared=True)
         shown, = [one for one in self.client.call("GET", "/artifacts") if one["source_url"].endswith(name)]
         self.assertEqual(["2"], list(shown["blobs"]))
+
+    def test_an_upload_cannot_pass_for_that_of_another_namespace(self):
+        forger, name = self.new_namespace(), f"forged-{self.client.namespace}"
+        for victim in (self.admin, self.client):
+            with self.subTest(victim.namespace):
+                if victim is self.client:  # Nobody can decline a trust.
+                    forger.call("POST", f"/auth/namespaces/{forger.namespace}/trust",
+                                {"external_namespace": victim.namespace})
+                url = f"sf://upload/{victim.namespace}/{name}"
+                forged = forger.upload("mine", b"forged", source_url=url, artifact_type="other")
+                wait_for(lambda: victim.request("GET", f"/artifacts/{forged['uuid']}").status == 200, 3, "it is seen")
+                victim.refused(404, "GET", f"/artifacts/{name}")
+                self.upload(victim, name)
+                self.assertEqual(victim.namespace, victim.call("GET", f"/artifacts/{name}")["namespace"])
 
     def test_the_newer_short_names_leave_a_stored_image_its_name(self):
         for name in ("ubuntu:26.04", "alma:10", "Rocky:10"):
@@ -187,9 +210,8 @@ class ImageNames(SfTest):
         self.assertEqual([], json.loads(self.sf("--json", "instance", "snapshots", "box")))
 
         oldest, _, _ = (self.client.take_unnamed_snapshot(box)["blob_uuid"] for _ in range(3))
-        self.assertIn(f"sf image add NAME sf://blob/{oldest}", self.fails(REFUSED, "image", "save", "third", "box"))
-        self.sf("image", "add", "kept", f"sf://blob/{oldest}")
         self.warns("may be missing recent writes", "image", "save", "third", "box", "--yes")
+        self.sf("image", "add", "kept", f"sf://blob/{oldest}")
         self.assertEqual(oldest, self.listed()["kept"]["blob_uuid"])
         self.fails(NOT_FOUND, "image", "add", "stolen", f"sf://blob/{oldest}", client=self.new_namespace())
 
@@ -201,11 +223,32 @@ class ImageNames(SfTest):
             self.assertEqual(content, self.client.request("GET", f"/blobs/{self.listed()[url]['blob_uuid']}/data").data)
         self.assertIn("is not a disk image", self.fails(REFUSED, "image", "fetch", self.offer("text", b"<html>")))
 
+    def test_the_number_of_kept_versions_is_shown_and_set(self):
+        def add():
+            return json.loads(self.sf("--json", "image", "add", "mine", self.file()))["blob_uuid"]
+
+        def versions(*flags):
+            return json.loads(self.sf("--json", "image", "versions", "mine", *flags))
+
+        _, second, third = add(), add(), add()
+        self.assertRegex(self.sf("image", "show", "mine"), r"(?m)^Versions: +3\nVersions kept: +3$")
+        self.fails(USAGE, "image", "versions", "mine", "--keep", "many")
+        self.assertEqual([second, third], [one["uuid"] for one in versions("--keep", "2")])
+        done = self.run_sf("--json", "image", "add", "mine", self.file())
+        self.assertIn("version 2 of", done.stderr)
+        fourth = json.loads(done.stdout)["blob_uuid"]
+        self.assertEqual([third, fourth], [one["uuid"] for one in versions()])
+        shown = json.loads(self.sf("--json", "image", "show", "mine"))
+        self.assertEqual(2, shown["max_versions"])
+        for nodes in (shown["nodes"], versions()[-1]["nodes"]):
+            self.assertIn(self.node.name, nodes)
+        self.fails(REFUSED, "image", "versions", "debian:13", "--keep", "2")
+
     def test_deleting_the_newest_version_goes_back_to_the_one_before(self):
         first, _ = (json.loads(self.sf("--json", "image", "add", "mine", self.file()))["blob_uuid"] for _ in range(2))
-        row = r" +20\d\d-\d\d-\d\d \S+ +\d.*B +0 +file \S+\n"
+        row = r" +20\d\d-\d\d-\d\d \S+ +\d.*B +0 +file \S+ +\S+\n"
         self.assertRegex(self.sf("image", "versions", "mine"),
-                         rf"\AVERSION +CREATED +SIZE +INSTANCES +ORIGIN\n1{row}2{row}\Z")
+                         rf"\AVERSION +CREATED +SIZE +INSTANCES +ORIGIN +NODES\n1{row}2{row}\Z")
         self.assertIn("mine has no version 9", self.fails(NOT_FOUND, "image", "delete-version", "mine", "9"))
         self.assertEqual([], json.loads(self.sf("--json", "image", "versions", "debian:13")))
         self.sf("image", "delete-version", "mine", "2")
@@ -213,7 +256,11 @@ class ImageNames(SfTest):
         self.assertEqual(first, self.blob_of_disk("mine"))
 
     def test_uefi_variables_get_a_name_although_they_are_no_disk(self):
-        (variables := self.here / "vars.fd").write_bytes(f"variables of {self.client.namespace}".encode())
+        variables = self.here / "vars.fd"
+        for short in (b"", b"x" * 4095):
+            variables.write_bytes(short)
+            self.assertIn("has no UEFI variables", self.fails(USAGE, "image", "add", "vars", str(variables), "--nvram"))
+        variables.write_bytes(f"variables of {self.client.namespace}".encode().ljust(4096))
         self.assertIn("is not a disk image", self.fails(REFUSED, "image", "add", "vars", str(variables)))
         self.fails(USAGE, "image", "add", "vars", self.offer("vars.fd", b"variables"), "--nvram")
         self.sf("image", "add", "vars", str(variables), "--nvram")
@@ -222,10 +269,13 @@ class ImageNames(SfTest):
         self.assertEqual(variables.read_bytes(), self.client.request("GET", f"/blobs/{label['blob_uuid']}/data").data)
         self.client.call("POST", "/instances", {"name": "box", "cpus": 1, "memory": 128, "disk": [{"size": 1}],
                                                 "uefi": True, "nvram_template": "label:vars", "dry_run": True})
+        wait_for(lambda: self.client.call("GET", "/label/vars")["blobs"]["1"]["inspection"] == "no_disk", 30,
+                 "the file is inspected")
+        self.assertIn("is not a disk image", self.fails(REFUSED, "instance", "create", "box", "vars", "-I", ""))
         self.sf("image", "delete", "vars")
 
     def test_a_group_keeps_the_image_that_it_found_and_rm_names_it(self):
-        self.sf("artifact", "upload", self.file(), "base")
+        self.upload(self.client, "base")
         request = {"name": "web", "instance": {"image": "base", "memory": 64, "network": [], "spare_disk": 0}}
         group = self.client.call("POST", "/groups", request)
         full_name = f"sf://upload/{self.client.namespace}/base"

@@ -13,6 +13,7 @@ from support.sf_program import SfCommands
 from support.three_nodes import ThreeNodes
 
 PUBLIC = "198.51.100.80"
+ON_PUBLIC_SUBNET = "198.51.100.81/28"
 REFUSAL = "is outside the reach of namespace"
 
 
@@ -111,6 +112,22 @@ class ImageReach(SfCommands, ThreeNodes):
         self.assertIn(REFUSAL, self.create(self.tenant, url)["error_message"])
         self.assert_works(self.cache(self.client, url, shared=True))
         self.assert_works(self.create(self.tenant, url))
+
+    def test_the_public_subnet_of_a_node_is_not_the_internet(self) -> None:
+        url = self.public.offer(self.path, self.image)
+        other = self.nodes[1]
+        other.stop()
+        own = (ON_PUBLIC_SUBNET, "dev", "eth0", "noprefixroute")
+        self.bed.run(other.host, "ip", "address", "add", *own)
+        self.addCleanup(self.wait_well)
+        self.addCleanup(other.start)
+        self.addCleanup(self.bed.run, other.host, "ip", "address", "del", *own)
+        self.addCleanup(other.stop)
+        other.start()
+        self.wait_well()
+        self.assert_refused(self.create(self.tenant, url, other))
+        self.set_reach(f"internet,{PUBLIC}")
+        self.assert_works(self.create(self.tenant, url, other))
 
     def test_neither_the_cache_nor_a_peer_gives_it_away(self) -> None:
         url = self.private.offer(self.path, self.image)

@@ -8,10 +8,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import slow, wait_for
+from support.cluster import core, slow, wait_for
 from support.image_server import Half, Held, Lie, Stall, Status, Whole
 
 
+@core
 class OneFetch(NodeTest):
     @slow
     def test_twenty_creates_at_once_on_an_uncached_url_fetch_it_once(self):
@@ -250,6 +251,7 @@ class Formats(NodeTest):
         self.client.wait(self.client.create("longer", f"{url}#sha512={longer}")["uuid"], "created")
 
 
+@core
 class Revalidation(NodeTest):
     """For 2 s the node uses a copy without a check. Then it asks the
     source, but needs no answer."""

@@ -2,13 +2,16 @@
 """Nodes share images: one node fetches an image from its source, and the others copy
 it from nodes that have it."""
 
+import hashlib
 import random
 import re
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.image_server import Slow
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class Images(ThreeNodes):
@@ -101,10 +104,25 @@ class Images(ThreeNodes):
         self.fetch(self.nodes[1], url)
         self.assertEqual([200], self.images.statuses("/peers/gone"))
 
-    def test_a_pinned_image_is_found_by_its_digest(self):
+    def test_a_pinned_image_is_found_only_for_a_url_that_has_delivered_it(self):
         data = disk_images.raw(b"pinned")
-        self.fetch(self.nodes[0], self.images.offer("/peers/first", data))
-        digest = self.artifact(self.images.offer("/peers/first", data))["blobs"]["1"]["sha256"]
-        pinned = self.images.offer("/peers/second", data) + f"#sha256={digest}"
-        self.fetch(self.nodes[1], pinned)
-        self.assertEqual([], self.images.statuses("/peers/second"))
+        first = self.images.offer("/peers/first", data)
+        self.fetch(self.nodes[0], first)
+        pin = "#sha256=" + self.artifact(first)["blobs"]["1"]["sha256"]
+        self.fetch(self.nodes[1], first + pin)
+        self.assertEqual([200], self.images.statuses("/peers/first"))
+
+        self.fetch(self.nodes[1], self.images.offer("/peers/second", data) + pin)
+        self.assertEqual([200], self.images.statuses("/peers/second"))
+
+    def test_a_pinned_image_outlasts_a_new_file_at_its_url(self):
+        old = disk_images.raw(b"old")
+        url = self.images.offer("/peers/latest", old)
+        pinned = f"{url}#sha256={hashlib.sha256(old).hexdigest()}"
+        self.fetch(self.nodes[0], pinned)
+        new = disk_images.raw(b"new")
+        self.images.offer("/peers/latest", new)
+        self.fetch(self.nodes[0], f"{url}#sha256={hashlib.sha256(new).hexdigest()}")
+        for node in self.nodes:
+            self.fetch(node, pinned)
+        self.assertEqual([200, 200], self.images.statuses("/peers/latest"))

@@ -7,9 +7,10 @@ import socket
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, slow
+from support.cluster import BOOT, core, slow
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 PIECE = 1 << 20
 LIMIT = 40 << 20  # The tiny guest must fit.
 

@@ -49,7 +49,7 @@ class AfterDeletion(SnapshotCase):
         """Its addresses are not the first free ones."""
         self.instance("delete box")
         self.sf("network", "create", network, "10.7.0.0/24")
-        self.create(name="first", network=[{"network_uuid": network, "float": True}])
+        self.create(name="first", network=[{"network_uuid": network, "float": True, "open_ports": [22]}])
         box = self.create(network=[{"network_uuid": network, "float": True, "open_ports": [22]}], ports=[{"port": 80}],
                           metadata={"tags": ["web"]}, user_data=user_data("true"), delete_after=3600, lease=True)
         self.instance("delete first")
@@ -85,9 +85,10 @@ class AfterDeletion(SnapshotCase):
     def test_it_warns_of_what_it_cannot_give_back(self):
         (was,), written = self.exposed_box("taken")["interfaces"], self.snapshot()
         self.instance("delete box")
+        floating = {"network_uuid": "taken", "float": True, "open_ports": [22]}
         self.create(name="heir", ports=[{"port": 80}], network=[
-            {"network_uuid": "taken", "float": True, "address": was["ipv4"], "macaddress": was["macaddr"]},
-            {"network_uuid": "taken", "float": True}])
+            {**floating, "address": was["ipv4"], "macaddress": was["macaddr"]},
+            floating])
         self.admin.call("POST", f"/nodes/{self.node.name}/drain")
         self.addCleanup(self.admin.call, "POST", f"/nodes/{self.node.name}/undrain")
         said = self.warnings("restore box before")
@@ -169,7 +170,7 @@ class AfterDeletion(SnapshotCase):
             self.assertIn(text, self.refused(status, line))
         self.assertIn("will be restored to snapshot good", self.typed("instance", "restore", "box", keys="n\n")[1])
         self.assertEqual(later, self.read())
-        flags = f"--snapshot good --cpus 2 --memory 96 --disk-size 3G -p {self.other.name} --yes"
+        flags = f"good --cpus 2 --memory 96 --disk-size 3G -p {self.other.name} --yes"
         self.assertEqual(0, self.typed("instance", "restore", "box", *flags.split())[0])
         box = self.client.show("box")
         self.assertEqual((before, 2, 96, 3 << 30, self.other.name),
@@ -198,9 +199,9 @@ class AfterDeletion(SnapshotCase):
         self.assertIn("available images: mine, ", self.refused(REFUSED, "rebuild box unheard-of"))
         self.assertRegex(self.typed("image", "list")[1].splitlines()[1], "^mine ")
 
-    def test_a_terminal_deletes_nothing_if_a_name_is_unknown(self):
-        status, shown = self.typed("instance", "delete", "box", "before")
-        self.assertEqual((NOT_FOUND, "created"), (status, self.client.show(self.first["uuid"])["state"]))
+    def test_a_terminal_asks_if_a_name_is_unknown(self):
+        status, shown = self.typed("instance", "delete", "box", "before", keys="n\n")
+        self.assertEqual((REFUSED, "created"), (status, self.client.show(self.first["uuid"])["state"]))
         self.assertIn("delete-snapshot", shown)
         self.refused(NOT_FOUND, "delete box before")
         self.client.wait(self.first["uuid"], "deleted")
@@ -219,6 +220,7 @@ class StoredByRelease030(SfCommands, unittest.TestCase):
         backup, = saved.glob("*.backup")
         self.assertEqual(0, self.node.tool("restore", f"/srv/{saved.name}/{backup.name}").returncode)
         shutil.copytree(saved / "blobs", self.node.storage / "blobs")
+        (self.node.storage / "instances").mkdir()
         self.node.start()
         self.addCleanup(self.node.kill)
         self.client = self.node.client("team", "secret")

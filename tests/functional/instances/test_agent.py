@@ -14,7 +14,7 @@ import time
 from instances.test_first_instance import type_at
 from support import disk_images
 from support.case import guest
-from support.cluster import SF, cluster, slow, wait_for
+from support.cluster import SF, cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 
@@ -41,9 +41,12 @@ class Agent(ThreeNodes):
 
     @classmethod
     def wait_ready(cls, seconds=240):
+        def ready():
+            views = [client.show(cls.uuid) for client in (cls.here, cls.asked, cls.third)]
+            return all(view["agent_state"] == "ready" for view in views) and views[0]
+
         return wait_for(
-            lambda: cls.asked.show(cls.uuid)["agent_state"] == "ready" and cls.asked.show(cls.uuid),
-            seconds, "the agent is ready",
+            ready, seconds, "all nodes show the agent as ready",
             lambda: f"{cls.asked.show(cls.uuid)}\n{cls.nodes[0].tail()}\n"
                     f"{cls.here.console(cls.uuid)[-1500:]}")
 
@@ -111,6 +114,7 @@ class Agent(ThreeNodes):
 
     # ---- operations ------------------------------------------------------------------------------
 
+    @core
     def test_a_command_is_executed(self):
         done = self.execute("echo out; echo err >&2; exit 3")
         self.assertEqual(
@@ -138,6 +142,7 @@ class Agent(ThreeNodes):
         strangers = self.nodes[1].client("strangers", "secret")
         strangers.refused(404, "GET", f"/blobs/{done['stdout_blob']}")
 
+    @core
     def test_a_file_is_put_and_fetched(self):
         data = os.urandom(300_001)
         # On the second node, so the hosting one has to copy it.

@@ -63,7 +63,7 @@ class Arm64(ThreeNodes):
         script = "#!/bin/sh\necho DISKS $(ls /sys/block)\nuntil ping -c 1 10.64.0.11; do sleep 1; done; echo REACHED\n"
         uuid = self.second(network=[{"network_uuid": "front"}], user_data=user_data(script), disk=[
             {"base": self.tiny}, {"size": 1, "bus": "scsi"}, {"size": 1, "type": "cdrom"}])
-        self.assertEqual(["vda", "sdc", "sdd"], [disk["device"] for disk in self.here.show(uuid)["disks"]])
+        self.assertEqual(["vda", "sda", "sdb"], [disk["device"] for disk in self.here.show(uuid)["disks"]])
         self.here.wait_console(uuid, "REACHED", BOOT)
         self.assertRegex(self.here.console(uuid), r"TINY IP=10\.64\.0\.\d+/24 .*via=dhcp")
         self.assertIn("DISKS sda sr0 vda vdb", self.here.console(uuid))

@@ -3,12 +3,13 @@
 
 from support.case import guest
 from support.client import DEADLINE
-from support.cluster import BOOT, slow, wait_for
+from support.cluster import BOOT, gate, slow, wait_for
 from support.debian_case import BOOT_SECONDS
 from support.run_case import FAILED, RunTest
 from support.sf_program import NOT_READY, REFUSED
-from support.ssh_agent import MAX_AUTH_TRIES, make_key, ssh_agent
+from support.ssh_agent import make_key
 
+pytestmark = gate
 PANIC = "echo {seconds} >/proc/sys/kernel/panic; (sleep 1; echo c >/proc/sysrq-trigger) >/dev/null 2>&1 &"
 PANIC_NOW = "echo {seconds} >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger"
 ZERO_BOOT_SECTOR = "dd if=/dev/zero of=/dev/vda bs=512 count=1 conv=fsync 2>&1"
@@ -148,16 +149,6 @@ class Restarts(BrokenGuest):
 @slow
 class Debian(BrokenGuest):
     guest_name, memory, boot_seconds = "debian13", 768, BOOT_SECONDS
-
-    def test_a_full_ssh_agent_logs_in_and_each_fault_is_named(self) -> None:
-        self.wait_boot("complete")
-        agent = self.enterContext(ssh_agent(MAX_AUTH_TRIES))
-        for flags in ((), ("-i", f"{self.home}/.ssh/id_ed25519")):
-            self.assertEqual("box\n", self.sf("ssh", *flags, "box", "hostname", **agent))
-        self.check_wrong_address()
-        self.execute(ZERO_BOOT_SECTOR)
-        self.check_panic()
-        self.check_silent_boot()
 
     def test_requests_that_the_firmware_misses_reach_systemd(self) -> None:
         self.sf("--async", "continue", "instance", "stop", "box")

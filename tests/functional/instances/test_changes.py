@@ -8,9 +8,10 @@ import signal
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 BOX = {"name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 FRONT = {"name": "front", "netblock": "10.47.0.0/24"}
 
@@ -212,7 +213,7 @@ class Changes(ThreeNodes):
         self.assertEqual(("initial", there.name), (waiting["state"], waiting["waits_for_node"]))
         self.assertEqual(here.name, self.client.wait(change["uuid"], "created")["node"])
         wait_for(lambda: not there.folder(old["uuid"]).exists(), 30, "the old disks have left")
-        self.assertIs(True, there.set_aside()[old["uuid"]])
+        self.assertIn(old["uuid"], there.kept())
 
     def test_the_old_disks_go_to_lost_found_if_the_successor_fails(self):
         node = self.nodes[0]
@@ -226,15 +227,19 @@ class Changes(ThreeNodes):
         wait_for(lambda: old["uuid"] in (listed := node.tool("lost-found", "--json").stdout) and "successor" in listed,
                  30, "the old disks are in lost-found", lambda: node.tool("lost-found", "--json").stdout)
 
-    def test_the_answer_says_beforehand_that_there_is_no_room_for_both(self):
+    def test_a_replacement_without_space_for_both_needs_purge(self):
         node = self.nodes[0]
         limit = self.admin.call("GET", f"/nodes/{node.name}")["limit"]["disk_gb"]
         request = {**BOX, "placed_on": node.name, "disk": [{"size": limit * 2 // 3}]}
         old = self.create(request)
-        answer = self.client.request("POST", "/instances/box/rebuild", {"dry_run": True})
-        self.assertEqual((False, old), (answer.json["keeps_old_disks"], self.client.show("box")))
-        self.assertIn("not enough capacity for both", answer.headers["Warning"])
-        self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
+        for method, path, body in (("POST", "/instances/box/rebuild", {"dry_run": True}),
+                                   ("POST", "/instances/box/rebuild", {}),
+                                   ("PUT", "/instances/box", {**request, "cpus": 2, "replace": True})):
+            answer = self.client.request(method, path, body)
+            self.assertEqual((409, "must_purge", old), (answer.status, answer.json["reason"], self.client.show("box")))
+        self.client.refused(507, "POST", "/instances/box/rebuild", {"cpus": 1024})
+        self.client.wait(self.client.call("POST", "/instances/box/rebuild", {"purge": True})["uuid"], "created")
+        self.assertNotIn(old["uuid"], node.kept())
         self.assertFalse(node.folder(old["uuid"]).exists())
 
     def test_a_group_changes_the_metadata_of_its_members_in_place(self):

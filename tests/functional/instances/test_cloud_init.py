@@ -8,10 +8,11 @@ import re
 import shlex
 
 from support import manual
-from support.cluster import LONG, slow, wait_for
+from support.cluster import LONG, gate, slow, wait_for
 from support.debian_case import BOOT_SECONDS, DebianTest
 from support.run_case import without_waits
 
+pytestmark = gate
 CONFIG = """#cloud-config
 user: {name: alice, shell: %s}
 bootcmd: [echo booted >>/run/from-user-data]
@@ -159,8 +160,8 @@ class Debian13(DebianTest):
     @slow
     def test_then_a_snapshot_has_its_own_keys_and_a_user_whom_cloud_init_gives_no_key(self):
         (self.folder / "other").write_text(f"#cloud-config\nusers: [{{name: bob, shell: {self.other_shell}}}]\n")
-        self.shell("sf instance execute box sync; sf instance snapshot box --label copy")
-        self.addCleanup(self.shell, "sf group delete copies; sf label delete copy")
+        self.shell("sf instance execute box sync; sf image save copy box")
+        self.addCleanup(self.shell, "sf group delete copies; sf image delete copy")
         self.shell("sf group create copies label:copy --memory 512 -n shut -u ../other --ready agent", home="nobody")
         self.check_agent("copies-1")
         self.assertEqual(set(), set(self.client.show("copies-1")["login"]["host_keys"])
@@ -186,6 +187,45 @@ class OwnUsers(DebianTest):
         self.wait_login("box", boot="complete", user="ann")
         hashed = self.shell("sf instance execute box getent shadow ann").split(":")[1]
         self.assertEqual(hashed + "\n", self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
+
+
+@slow
+class Copies(DebianTest):
+    def identity(self, name):
+        """Waits for the end of the boot. Returns the machine ID, the host key and the authorized keys."""
+        self.assertFalse(self.wait_login(name, boot="complete", from_agent=True).get("error"))
+        said = self.shell(f"""sf instance execute {name} 'cat /etc/machine-id /etc/ssh/ssh_host_ed25519_key.pub
+            echo $(cut -d" " -f3 ~debian/.ssh/authorized_keys | sort); cat /run/cloud-init/status.json
+            logger in this boot; journalctl --sync; journalctl -b -n 50'""")
+        self.assertNotRegex(said.partition("\n}")[0], "WARNING|ERROR")
+        self.assertIn("in this boot", said)
+        return said.splitlines()[:3]
+
+    def wait_ipv6(self, name):
+        address = self.client.show(name)["interfaces"][0]["ipv6"]
+        self.shell(f"""sf instance execute --timeout 2m {name} \
+            'until ip -6 address | grep -q {address}/; do sleep 1; done'""")
+
+    def test_a_clone_gets_its_own_machine_id_once_and_a_removed_key_stays_away(self):
+        self.shell(f"""for name in ann bob; do ssh-keygen -q -t ed25519 -N '' -C $name -f $name; done
+            sf network create both 10.4.0.0/24 --ipv6; cat ann.pub bob.pub >keys
+            sf instance create box {self.debian} --memory 512 -n both -i keys""")
+        source = self.identity("box")
+        self.shell("""sf instance snapshot box monday; sf instance poweroff box
+            sf instance create copy -I '' --snapshot box/monday""")
+        copy = self.identity("copy")
+        self.assertRegex(copy[0], "^[0-9a-f]{32}$")
+        self.assertNotEqual(source[0], copy[0])
+        self.assertEqual("ann bob", copy[2])
+        self.wait_ipv6("copy")
+
+        # A reset releases no lease, and QEMU keeps its config drive open. To the guest, a restore looks the same.
+        self.shell("""sf instance remove-key copy bob.pub; sf instance execute copy sync
+            sf --async continue instance reboot --hard copy""")
+        self.assertEqual([*copy[:2], "ann"], self.identity("copy"))
+        self.assertEqual("1\n0\n", self.shell("""sf instance execute copy 'mount -r -L config-2 /mnt
+            for name in ann bob; do grep -c " $name" /mnt/openstack/latest/meta_data.json; done; true'"""))
+        self.wait_ipv6("copy")
 
 
 @slow
@@ -243,8 +283,8 @@ class Shortcuts(DebianTest):
         wait_for(lambda: self.manager("pool-1") == "active", BOOT_SECONDS, "the user's systemd runs")
         self.assertEqual("0 ecdsa ed25519 rsa\nrunning\n", self.shell(
             f"sf instance execute pool-1 '{self.facts}; systemctl is-system-running --wait'"))
-        self.addCleanup(self.shell, "sf instance delete copy; sf label delete member")
-        self.shell("sf instance snapshot pool-1 --label member; sf instance create copy label:member --memory 512")
+        self.addCleanup(self.shell, "sf instance delete copy; sf image delete member")
+        self.shell("sf image save member pool-1; sf instance create copy label:member --memory 512")
         self.wait_login("copy", boot="complete")
         self.assertEqual("1 ecdsa ed25519 rsa\n", self.shell(f"sf instance execute copy '{self.facts}'"))
         self.assertEqual(("active", "inactive"), (self.manager("pool-1"), self.manager("copy")))

@@ -17,8 +17,6 @@ from support.cluster import SF, slow, wait_for
 from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, NOT_READY, REFUSED, USAGE
 
-ENDS_UNDO = "pass --yes.*The disks from before the last rebuild will be permanently deleted"
-
 
 @slow
 class Combinations(test_after_deletion.SnapshotCase):
@@ -48,7 +46,7 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.instance("delete box")
         self.apply()
         self.snapshot()
-        self.assertEqual({"tags": ["db"]}, self.clone()[0]["metadata"])
+        self.assertEqual({}, self.clone()[0]["metadata"])
         self.instance("delete box")
         self.instance("restore box before --as old")
         self.apply()
@@ -72,32 +70,28 @@ class Combinations(test_after_deletion.SnapshotCase):
             self.instance(line)
         self.assertEqual(newest, self.read())
 
-        self.warnings("restore box before --stopped")
+        self.warnings("restore box before --stopped --yes")
         self.instance("poweron box")
         newest = self.write()
-        self.assertRegex(self.refused(REFUSED, "restore box before --stopped"), ENDS_UNDO)
         self.instance("restore box before --stopped --yes")
         self.instance("restore box --undo")
         self.assertEqual(newest, self.read())
 
     def test_an_interrupted_restore_continues_and_its_repeat_is_refused(self):
         self.snapshot()
-        for line in ("restore box before", "rebuild box --snapshot before"):
-            old = self.place()[1]
-            with libvirt_held(self.node):
-                self.assertIn("the restore continues", self.interrupt(f"{line} --yes", old))
-                self.assertIn("already being restored", self.refused(REFUSED, line))
-            self.wait_kept({old: True})
-            self.assertRegex(self.refused(REFUSED, line), ENDS_UNDO)
+        old = self.place()[1]
+        with libvirt_held(self.node):
+            self.assertIn("Stopped waiting", self.interrupt("restore box before --yes", old))
+            self.assertIn("already being restored", self.refused(REFUSED, "restore box before"))
+        self.wait_kept({old: True})
 
     def test_an_interrupted_rebuild_or_undo_continues_and_is_not_repeated_silently(self):
         written = self.write()
-        for line, kind, status, objection in (("rebuild box", "rebuild", NOT_READY,
-                                               "may delete the disks kept for --undo"),
-                                              ("restore box --undo", "undo", REFUSED, "already being restored")):
+        for line, status, objection in (("rebuild box", NOT_READY, "is initial"),
+                                        ("restore box --undo", REFUSED, "already being restored")):
             old = self.place()[1]
             with libvirt_held(self.node):
-                self.assertIn(f"the {kind} continues", self.interrupt(line, old))
+                self.assertIn("Stopped waiting", self.interrupt(line, old))
                 repeat = self.run_sf("--async", "continue", "instance", *line.split())
                 self.assertEqual((status, True), (repeat.returncode, objection in repeat.stderr), repeat)
             self.wait_kept({old: True})

@@ -7,11 +7,12 @@ import os
 import re
 import subprocess
 
-from support.cluster import ROOT, SF, cluster, wait_for
+from support.cluster import ROOT, SF, cluster, core, wait_for
 from support import disk_images
 from support.pci import CARD, SOUND, MadeUpPci
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 BRIDGE = "0000:00:01.0"
 DRIVER = "test+unix:///default"
 
@@ -78,7 +79,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         return (self.node.folder(instance["uuid"]) / "domain.xml").read_text()
 
     def buses(self, instance):
-        return re.findall(r"<address domain='0x0000' bus='0x(..)'", self.xml(instance))
+        return re.findall(r"<address domain=.0x0000. bus=.0x(..)", self.xml(instance))
 
     def states(self):
         return [(one["slots"][0], one["state"]) for one in self.here.call("GET", "/devices")]

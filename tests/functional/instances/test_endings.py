@@ -6,10 +6,11 @@ import pathlib
 
 from model import marks
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, wait_for
 from support.held import libvirt_held
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 MARK = b"m" * marks.LENGTH
 # This boot sector waits for a key (int 16h), writes a sector of the next cylinder (int 13h), and repeats that.
 WRITER = bytes.fromhex("31c9 31c0 cd16 b80103 fec5 b101 ba8000 bb007c cd13 ebeb")
@@ -51,21 +52,22 @@ class SnapshotsComeFirst(ThreeNodes):
         self.give_snapshot_to(self.node)
         return answer["uuid"], self.here.wait_snapshot(self.uuid, self.blob)
 
-    def assert_only_the_snapshot_is_left(self, snapshot, for_undo=None):
+    def assert_snapshot_and_disks_are_kept(self, snapshot):
         self.assertEqual("created", snapshot["state"], snapshot)
         self.assertEqual(MARK, marks.mark_in(self.here.request("GET", f"/blobs/{self.blob}/data").data))
         wait_for(lambda: not self.node.leftovers(self.uuid), 30, "the old instance is gone")
-        self.assertIs(for_undo, self.node.set_aside().get(self.uuid))
+        self.assertIn(self.uuid, self.node.kept())
 
     def test_a_rebuild_silences_the_guest_and_waits(self):
         self.assertIn("in progress", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
                                                        {"image": f"sf://snapshot/{self.artifact}"}))
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
         self.here.wait(successor, "created")
-        self.assert_only_the_snapshot_is_left(snapshot, for_undo=True)
+        self.assert_snapshot_and_disks_are_kept(snapshot)
 
     def test_a_deletion_silences_the_guest_and_waits(self):
-        self.assert_only_the_snapshot_is_left(self.end_and_resume_snapshot("DELETE", f"/instances/{self.name}")[1])
+        _, snapshot = self.end_and_resume_snapshot("DELETE", f"/instances/{self.name}")
+        self.assert_snapshot_and_disks_are_kept(snapshot)
 
     def test_if_it_fails_the_disks_go_to_lost_found_and_their_owner_is_told(self):
         self.admin.call("PUT", "/auth/namespaces/team/limits", {"disk": 0})
@@ -111,8 +113,9 @@ class SmallNode(ThreeNodes):
 
 class NoRoomForBoth(SmallNode):
     prefix, port = "tight", 21370
+    options = {**SmallNode.options, "UNDO_TIME": "0"}
 
-    def test_a_successor_does_not_fail_for_its_own_room(self):
+    def test_without_an_undo_time_a_successor_is_not_refused_and_does_not_fail_for_its_own_room(self):
         upload = self.client.begin_upload(disk_images.raw(MARK) + b"x" * (45 << 20))
         big = self.client.call("POST", "/artifacts/upload/big", {"upload_uuid": upload})
         wait_for(lambda: self.client.call("GET", f"/artifacts/{big['uuid']}")["blobs"]["1"]["inspection"] == "disk",
@@ -132,7 +135,7 @@ class UndoGivesWay(SmallNode):
         self.client.call("POST", "/instances/box/poweroff")
         self.bed.run("h1", "fallocate", "-l", "200M", f"{self.mount}/instances/{old}/disk0.qcow2")
         self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
-        entry = self.folder / "lost-found" / old
+        entry = self.folder / "kept" / old
         wait_for(entry.exists, 30, "the old disks are kept")
         self.node.stop()  # A new daemon measures its room at once.
         self.node.start()
@@ -142,24 +145,57 @@ class UndoGivesWay(SmallNode):
         self.assertTrue(entry.exists())
         self.client.call("POST", "/upload", {"size": 1000 << 20})
         self.assertFalse(entry.exists())
-        self.assertIn("needed the room of the old disks", self.client.history("box"))
+        self.assertIn("needed their space", self.client.history("box"))
         self.client.refused(409, "POST", "/instances/box/undo")
 
 
-class ExpiredDisksGiveWay(SmallNode):
-    prefix, port = "expired", 22740
+class OrderOfEviction(SmallNode):
+    prefix, port = "evicted", 22740
 
-    @slow
-    def test_they_are_deleted_when_an_upload_needs_their_space(self):
-        uuid = self.client.wait(self.client.create("box")["uuid"], "created")["uuid"]
-        self.client.call("POST", "/instances/box/poweroff")
+    def keep(self, client, name, days):
+        """Deletes an instance with 200 MB that has lived for so many days."""
+        uuid = client.wait(client.create(name)["uuid"], "created")["uuid"]
+        client.call("POST", f"/instances/{uuid}/poweroff")
         self.bed.run("h1", "fallocate", "-l", "200M", f"{self.mount}/instances/{uuid}/disk0.qcow2")
-        self.client.call("POST", "/instances/box/deleteafter", {"delete_after": 1})
-        self.client.wait(uuid, "deleted")
-        entry = self.folder / "lost-found" / uuid
-        self.assertTrue(entry.exists())
-        self.client.call("POST", "/upload", {"size": 1000 << 20})
-        self.assertFalse(entry.exists())
+        self.bed.sql(self.database, f"UPDATE instances SET created_at = created_at - {days} * 86400"
+                                    f" WHERE uuid = '{uuid}'")
+        client.wait(client.call("DELETE", f"/instances/{uuid}")["uuid"], "deleted")
+        return uuid
+
+    def test_the_namespace_that_needs_space_loses_its_own_disks_first_and_then_the_shortest_lived_go(self):
+        self.make_team()
+        self.admin.call("PUT", "/auth/namespaces/team/limits", {"disk": None})
+        self.bed.run("h1", "mount", "-o", "remount,size=4G", self.mount)  # Only a promise needs this.
+        old, young = self.keep(self.client, "old", 9), self.keep(self.client, "young", 1)
+        own = self.keep(self.here, "own", 30)
+        self.bed.run("h1", "mount", "-o", f"remount,size={self.ROOMY}", self.mount)
+        for size, left, gone, client in ((600, {old, young}, own, self.here), (800, {old}, young, self.client)):
+            self.here.call("DELETE", f"/upload/{self.here.call('POST', '/upload', {'size': size << 20})['uuid']}")
+            self.assertEqual(left, {path.name for path in (self.folder / "kept").iterdir()})
+            self.assertIn("needed their space", client.history(gone))
+
+
+class PromiseEvictsNothing(SmallNode):
+    prefix, port = "promise", 22760
+    ROOMY = 4200 << 20
+
+    def test_kept_disks_stay_until_a_guest_really_needs_their_space(self):
+        def create(name, gb):
+            uuid = self.client.wait(self.client.create(name, disk=[{"size": gb}])["uuid"], "created")["uuid"]
+            self.client.call("POST", f"/instances/{uuid}/poweroff")
+            return uuid
+        old = create("old", 1)
+        self.bed.run("h1", "fallocate", "-l", "200M", f"{self.mount}/instances/{old}/disk0.qcow2")
+        self.client.wait(self.client.call("DELETE", "/instances/old")["uuid"], "deleted")
+        self.node.stop()  # A new daemon measures its room at once.
+        self.node.start(SF_SPEEDUP="30")
+        create("large", 4)
+        self.node.await_passes()
+        self.assertTrue((self.folder / "kept" / old).exists())
+        # A smaller file system stands for the writes of that guest.
+        self.bed.run("h1", "mount", "-o", "remount,size=2100M", self.mount)
+        wait_for(lambda: not (self.folder / "kept" / old).exists(), 30, "they give way", self.node.tail)
+        self.assertIn("needed their space", self.client.history(old))
 
 
 class FullDisk(SmallNode):

@@ -5,7 +5,9 @@ import json
 import pathlib
 
 from support.case import NodeTest
+from support.cluster import core
 
+pytestmark = core
 OLD, NEW = b"Microsoft Windows Production PCA 2011", b"Windows UEFI CA 2023"
 PROBLEM = "lacks Microsoft's certificates of 2023"
 

@@ -10,10 +10,11 @@ import socket
 from support import disk_images
 from support.case import NodeTest, guest, user_data
 from support.client import DEADLINE, SSH_KEY
-from support.cluster import BOOT, slow, wait_for
+from support.cluster import BOOT, core, slow, wait_for
 from support.image_server import Held
 
 
+@core
 class FirstInstance(NodeTest):
     """One instance that uses many features, and the checks of each."""
 
@@ -232,6 +233,7 @@ class GuestPower(NodeTest):
         self.wait_power(uuid, "off")
 
 
+@core
 class Power(NodeTest):
     def setUp(self):
         self.uuid = self.client.create("box", self.empty)["uuid"]

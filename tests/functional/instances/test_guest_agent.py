@@ -17,8 +17,9 @@ import threading
 import unittest
 
 from support.client import DEADLINE
-from support.cluster import BUILD, ROOT, wait_for
+from support.cluster import BUILD, ROOT, core, wait_for
 
+pytestmark = core
 KEY = "ssh-ed25519 AAAAdrive me@laptop"
 REFUSAL = f'no-port-forwarding,command="echo Log in as somebody else" {KEY}'
 
@@ -303,6 +304,13 @@ class GuestAgent(Commands, unittest.TestCase):
         self.assertEqual("running", self.ask("is-system-running")["message"])
         (self.folder / "gate").write_text("started\n")
         self.assertEqual(["start user@1002.service"], calls())
+
+    def test_a_member_starts_the_programs_of_a_job_even_if_some_are_missing(self):
+        calls = self.fake_systemctl("exit 1")
+        for program in ("dd", "rm"):
+            (self.folder / program).symlink_to("systemctl")
+        self.module.prepare_for_job("nobody")
+        self.assertEqual(["if=/dev/zero count=1", "--help"], calls())
 
     def test_the_manager_needs_pam_systemd_and_a_failed_start_leaves_no_failed_unit(self):
         self.account("alice", 1002)

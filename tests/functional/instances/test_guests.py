@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 from support import disk_images, stand_ins
 from support.case import guest, user_data
-from support.cluster import BOOT, alone, cluster, slow, wait_for
+from support.cluster import BOOT, alone, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 FLOWS, MBIT, IOPS = 50, 40, 5000
@@ -94,6 +94,7 @@ class Guests(ThreeNodes):
                 self.assertIn(f"bound to {nic['ipv4']}", said)
                 self.assertEqual(2, capture.communicate()[0].count("udp sum ok"))
 
+    @core
     def test_a_guest_at_its_cap_leaves_room_for_its_neighbour(self):
         self.run_in("far", 'python3 -c "$1" $2 200', FLOOD, self.infra)
 
@@ -158,6 +159,7 @@ class Guests(ThreeNodes):
                 self.assertAlmostEqual(MBIT * 0.85, result["end"]["sum_received"]["bits_per_second"] / 1e6,
                                        delta=MBIT * 0.25)
 
+    @gate
     def test_a_real_guest_gives_memory_back_and_is_told_why_it_was_killed(self):
         image = cluster().images.offer("/guests/tiny", disk_images.with_compressed_clusters(guest("tiny")))
         uuid = self.client.create("real", image, memory=512, placed_on=self.other.name,

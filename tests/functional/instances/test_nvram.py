@@ -4,9 +4,12 @@ guests can begin with a copy."""
 
 import pathlib
 
-from support.cluster import slow, wait_for
+from support import disk_images
+from support.cluster import cluster, core, slow, wait_for
+from support.image_server import Held
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 BLOCK = 4096
 # The variables that belong to this host's firmware, so that the firmware can start with them.
 VARIABLES = pathlib.Path("/usr/share/OVMF/OVMF_VARS_4M.fd")
@@ -75,6 +78,21 @@ class Nvram(ThreeNodes):
                 self.here.wait(again, "created")
                 self.assertEqual(MARK, self.nvram(first, again)[-len(MARK):])
                 self.assertEqual(len(marked), len(self.nvram(first, again)))
+
+    def test_a_label_means_the_version_that_its_requester_could_read(self):
+        def set_label(mark):
+            upload = self.admin.upload("vars", VARIABLES.read_bytes()[:-len(mark)] + mark, artifact_type="other")
+            return self.admin.call("POST", "/label/vars", {"blob_uuid": upload["blob_uuid"]})["uuid"]
+
+        label, node = set_label(MARK), self.nodes[0]
+        self.admin.call("POST", f"/artifacts/{label}/share")
+        with Held(disk_images.raw(b"held")) as held:  # The tenant's server decides when the node builds.
+            uuid = self.create("late", node, image=cluster().images.offer("/nvram/held", held),
+                               nvram_template="sf://label/system/vars")
+            self.admin.call("POST", f"/artifacts/{label}/unshare")
+            set_label(b"private".ljust(len(MARK)))
+        self.here.wait(uuid, "created")
+        self.assertEqual(MARK, self.nvram(node, uuid)[-len(MARK):])
 
     @slow
     def test_only_it_when_it_is_asked_for_and_none_of_a_guest_without_uefi(self):

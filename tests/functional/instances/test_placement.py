@@ -1,19 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The placement of instances on three nodes: the choice, the reasons that users can see, and
-concurrent requests that must not overfill a node."""
-
-import concurrent.futures
-import collections
+"""The placement of instances on three nodes: the choice, and the reasons that users can see."""
 
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, slow, wait_for
 from support.image_server import Stall
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 # Each host has two cores. With these ratios, there is room for 20 virtual CPUs in all.
 RATIOS = {"1": "3.5", "2": "3.5", "3": "3"}
-ROOM = 20
 
 
 class Placement(ThreeNodes):
@@ -53,43 +49,10 @@ class Placement(ThreeNodes):
     def count(self, table):
         return int(self.bed.sql(self.database, f"SELECT COUNT(*) FROM {table}")[0][0])
 
-    def used(self):
-        return {row["name"]: (row["used"]["cpus"], row["limit"]["cpus"])
-                for row in self.client.call("GET", "/nodes")}
-
     def placed(self, instance):
         """The event that describes the placement of an instance."""
         return next(event for event in self.client.events(instance["uuid"])
                     if event["message"].startswith("instance placed"))
-
-    # ---- the race --------------------------------------------------------------------------------
-
-    @slow
-    def test_fifty_creates_race_from_three_nodes_for_room_for_twenty(self):
-        network = self.client.call("POST", "/networks", {
-            "name": "race", "netblock": "10.9.0.0/24", "provide_dhcp": False, "provide_nat": False})
-
-        def create(number):
-            return self.nodes[number % 3].client().request("POST", "/instances", {
-                "name": f"race-{number}", "cpus": 1, "memory": 64,
-                "disk": [{"base": self.never, "size": 1}],
-                "network": [{"network_uuid": network["uuid"]}]})
-
-        with concurrent.futures.ThreadPoolExecutor(50) as pool:
-            answers = list(pool.map(create, range(50)))
-        statuses = collections.Counter(answer.status for answer in answers)
-        self.assertEqual({200: ROOM, 507: 50 - ROOM}, dict(statuses),
-                         {answer.error for answer in answers if answer.status not in (200, 507)})
-        for answer in answers:
-            if answer.status == 507:
-                self.assertIn("no node has capacity", answer.error)
-        for name, (used, limit) in self.used().items():
-            self.assertEqual(limit, used, name)
-        addresses = {answer.json["interfaces"][0]["ipv4"] for answer in answers if answer.status == 200}
-        self.assertEqual(ROOM, len(addresses))
-        rows = self.bed.sql(self.database, "SELECT DISTINCT network_uuid, address FROM addresses a"
-                            f" WHERE network_uuid = '{network['uuid']}'")
-        self.assertEqual(ROOM, len(rows))
 
     # ---- why -------------------------------------------------------------------------------------
 

@@ -5,9 +5,10 @@ import os
 import signal
 
 from support.case import guest
-from support.cluster import BOOT, slow, wait_for
+from support.cluster import BOOT, gate, slow, wait_for
 from support.sf_program import REFUSED, SfTest
 
+pytestmark = gate
 DEAF = "killall acpid"
 LISTEN = "acpid -f -l /dev/null >/dev/null 2>&1 &"
 

@@ -10,9 +10,10 @@ import tempfile
 
 from support import rendered
 from support.case import NodeTest, cloud_init_archive
-from support.cluster import wait_for
+from support.cluster import gate, wait_for
 from support.rendered import Nic
 
+pytestmark = gate
 RENDERERS = {"netplan": ("debian", rendered.netplan), "sysconfig": ("rocky", rendered.sysconfig),
              "network-manager": ("rocky", rendered.network_manager), "eni": ("debian", rendered.eni)}
 DOMAIN = ("sf.internal",)

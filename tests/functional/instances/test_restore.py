@@ -6,15 +6,18 @@ import http.client
 import json
 import random
 import re
+import shutil
 import signal
 import time
 
 from model import marks
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, core, slow, wait_for
 from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class MarkedBox(SfCommands, ThreeNodes):
@@ -36,8 +39,9 @@ class MarkedBox(SfCommands, ThreeNodes):
         self.first = self.client.wait(self.client.call("POST", "/instances", self.request)["uuid"], "created")
 
     def tearDown(self):
-        for uuid in self.client.call("DELETE", "/instances", {"confirm": True}):
+        for uuid in self.client.call("DELETE", "/instances", {"confirm": True, "purge": True}):
             self.client.wait(uuid, "deleted")
+        self.client.erase_kept_disks()
         self.client.call("DELETE", "/artifacts", {"confirm": True})
         self.limit(disk=None, memory=None)
         self.wait_kept({})
@@ -46,9 +50,26 @@ class MarkedBox(SfCommands, ThreeNodes):
         self.admin.call("PUT", "/auth/namespaces/team/limits", limits)
 
     def wait_kept(self, expected):
-        def kept():
-            return self.node.set_aside() | self.other.set_aside()
-        wait_for(lambda: kept() == expected, 30, f"lost-found has {expected}", lambda: f"{kept()}\n{self.node.tail()}")
+        """`expected` maps a UUID to True for kept disks, and to False for those in lost-found. The nodes may keep
+        earlier disks as well, if the API lists them."""
+        def found():
+            return dict.fromkeys(self.node.kept() | self.other.kept(), True) | self.node.set_aside() | \
+                self.other.set_aside()
+
+        def wanted():
+            return {one["uuid"]: True for one in self.client.call("GET", "/kept-disks")} | expected
+        wait_for(lambda: found() == wanted(), 30, f"the nodes have {expected}",
+                 lambda: f"{found()} {wanted()}\n{self.node.tail()}")
+
+    def back_up(self, name):
+        self.node.tool("backup", f"/srv/{self.prefix}-{name}").check_returncode()
+        return f"/srv/{self.prefix}-{name}"
+
+    def restore_backup(self, file):
+        self.node.stop()
+        wait_for(lambda: self.node.tool("restore", "--replace", file).returncode == 0, 10, "the backup is restored")
+        self.node.start()
+        self.wait_well()
 
     def place(self):
         box = self.client.wait("box", "created")
@@ -70,7 +91,7 @@ class MarkedBox(SfCommands, ThreeNodes):
 
     def snapshot(self, name="before"):
         written = self.write()
-        self.assertRegex(self.sf("instance", "snapshot", "box", "--name", name), f"{name} +created .* vda, ?vdc")
+        self.assertRegex(self.sf("instance", "snapshot", "box", name), f"{name} +created .* vda, ?vdc")
         return written
 
     def fail_snapshot(self, name):
@@ -84,6 +105,9 @@ class MarkedBox(SfCommands, ThreeNodes):
 
     def rebuild(self, *flags):
         return json.loads(self.sf("--json", "instance", "rebuild", "box", *flags, "--yes"))
+
+    def return_to(self, *words):
+        return json.loads(self.sf("--json", "instance", "restore", "box", *words, "--yes"))
 
     def change(self, **fields):
         answer = self.client.insist("PUT", "/instances/box", {**self.request, "replace": True, **fields})
@@ -100,7 +124,7 @@ class Returns(MarkedBox):
         self.assertEqual(3, used["disk"])
         self.limit(disk=3)
         for _ in range(10):
-            box = self.rebuild("--snapshot", "before")
+            box = self.return_to("before")
             self.assertEqual((written, sizes, used),
                              (self.read(), self.sizes(), self.client.call("GET", "/auth/namespaces/team")["used"]))
         self.wait_kept({box["replaces"]: True})
@@ -111,15 +135,15 @@ class Returns(MarkedBox):
         taken, = json.loads(self.sf("--json", "instance", "snapshots", "box"))
         self.assertIn("before", self.sf("instance", "snapshots", "box"))
         self.limit(disk=None)
-        self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}",
-                   "--yes")
+        self.warns("sf instance restore box before", "instance", "rebuild", "box",
+                   f"sf://snapshot/{taken['artifact_uuid']}", "--yes")
         self.sf("instance", "delete", "box")
         self.assertRegex(self.sf("image", "show", f"sf://snapshot/{taken['artifact_uuid']}"),
                          r"snapshot before of box, \d{4}-\d\d-\d\d")
 
     def test_a_larger_machine_on_another_node_and_two_undos(self):
         before, later, sizes = self.snapshot(), self.write(), self.sizes()
-        box = self.rebuild("--snapshot", "before", "--memory", "128", "--disk-size", "3G", "-p", self.other.name)
+        box = self.return_to("before", "--memory", "128", "--disk-size", "3G", "-p", self.other.name)
         self.assertEqual((before, [3 << 30, 1 << 30], self.other.name), (self.read(), self.sizes(), box["node"]))
         self.assertAlmostEqual(time.time() + 86400, box["undo_until"], delta=600)
         self.assertIn(self.first["uuid"].encode(), (self.other.folder(box["uuid"]) / "config.iso").read_bytes())
@@ -133,33 +157,32 @@ class Returns(MarkedBox):
         self.assertEqual((128, before), (self.rebuild("--undo")["memory"], self.read()))
 
     def test_questions_and_refusals_change_nothing(self):
-        def question(*flags):
-            return self.typed("instance", "rebuild", "box", *flags, keys="n\n")[1]
+        def question(verb, *words):
+            return self.typed("instance", verb, "box", *words, keys="n\n")[1]
 
         self.snapshot()
-        self.assertRegex(question("--snapshot", "before"), r"taken \d+ \w+ ago. The guest has not run since")
+        self.assertRegex(question("restore", "before"), r"taken \d+ \w+ ago. The guest has not run since")
         for verb in ("poweron", "poweroff"):
             self.client.call("POST", f"/instances/box/{verb}")
-        self.assertIn("The guest has run since", question("--snapshot", "before"))
-        self.assertRegex(question(), "restore box NAME.* for up to 1 day")
-        for status, words, text in ((USAGE, "resize box", "restore INSTANCE NAME"),
-                                    (USAGE, "rebuild box --disk-size 9", "requires a snapshot"),
+        self.assertIn("The guest has run since", question("restore", "before"))
+        self.assertRegex(question("rebuild"), "snapshot box NAME.* for up to 1 day")
+        for status, words, text in ((USAGE, "resize box", "sf instance set INSTANCE"),
                                     (USAGE, "rebuild box --undo --cpus 2", "cannot be used with --undo"),
-                                    (USAGE, "rebuild box other --snapshot before", "either an image"),
-                                    (NOT_FOUND, "rebuild box --snapshot after", "the instance has before"),
-                                    (NOT_FOUND, "rebuild fox --snapshot before", "instance fox not found"),
-                                    (REFUSED, "rebuild box --undo", "no rebuild to undo"),
-                                    (REFUSED, "snapshot box --name before", "already"),
-                                    (REFUSED, "snapshot box --name a/b", "letters")):
+                                    (USAGE, "rebuild box other --undo", "either an image"),
+                                    (NOT_FOUND, "restore box after", "the instance has before"),
+                                    (NOT_FOUND, "restore fox before", "instance fox not found"),
+                                    (REFUSED, "rebuild box --undo", "no rebuild or deletion to undo"),
+                                    (REFUSED, "snapshot box before", "already"),
+                                    (REFUSED, "snapshot box a/b", "letters")):
             self.assertIn(text, self.fails(status, "instance", *words.split()))
-        self.assertNotEqual(0, self.run_sf("instance", "rebuild", "box", "--snapshot", "").returncode)
+        self.assertNotEqual(0, self.run_sf("instance", "restore", "box", "").returncode)
         self.client.refused(400, "POST", "/instances/box/rebuild", {"snapshot": "before"})
-        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
+        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box"))
         self.client.refused(409, "POST", f"/artifacts/{taken['artifact_uuid']}/versions", {"max_versions": 1})
         self.client.refused(409, "DELETE", f"/artifacts/{taken['artifact_uuid']}/versions/1")
 
         self.fail_snapshot("more")
-        self.assertIn("more failed", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "more"))
+        self.assertIn("more failed", self.fails(REFUSED, "instance", "restore", "box", "more"))
         self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
         self.snapshot("more")
         self.assertEqual(self.first["uuid"], self.place()[1])
@@ -179,7 +202,7 @@ class Returns(MarkedBox):
         self.rebuild()
         written = self.write()
         self.wait_kept({self.first["uuid"]: True})
-        (self.node.storage / "lost-found" / self.first["uuid"] / "disk1.qcow2").unlink()
+        (self.node.storage / "kept" / self.first["uuid"] / "disk1.qcow2").unlink()
         self.assertIn("an undo of the rebuild", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
         self.wait_kept({self.rebuild("--undo")["replaces"]: True})
         self.assertEqual(written, self.read())
@@ -220,7 +243,7 @@ class Returns(MarkedBox):
     @slow
     def test_the_undo_of_an_interrupted_undo_can_be_undone(self):
         wanted, present = self.interrupt_undo("build:claim")
-        self.warns("are kept for another undo", "instance", "rebuild", "box", "--undo")
+        self.warns("are still kept", "instance", "rebuild", "box", "--undo")
         self.assertEqual(present, self.read())
         self.other.start()
         self.wait_well()
@@ -228,24 +251,24 @@ class Returns(MarkedBox):
         self.assertEqual(wanted, self.read())
 
     @slow
-    def test_a_replacement_sets_the_disks_of_an_interrupted_undo_aside(self):
+    def test_a_replacement_keeps_the_disks_of_an_interrupted_undo(self):
         self.snapshot()
         for step in ("build:claim", "build:take_over"):
-            self.interrupt_undo(step)
-            self.warns("go to lost-found", "instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name,
-                       "--yes")
+            wanted, _ = self.interrupt_undo(step)
+            kept = self.bed.sql(self.database, "SELECT disks_from FROM instances WHERE state = 'error'")[0][0]
+            self.warns("are still kept", "instance", "restore", "box", "before", "-p", self.node.name, "--yes")
             self.other.start()
-            wait_for(lambda: list(self.other.set_aside().values()) == [False], 30, "the disks stay")
-            for node in self.nodes:
-                node.tool("lost-found", "delete", "--all").check_returncode()
             self.wait_well()
+            self.wait_kept({kept: True})
+            self.client.call("POST", f"/kept-disks/{kept}/restore", {"replace": True})
+            self.assertEqual(wanted, self.read(), step)
 
     @slow
-    def test_the_offer_ends_with_its_time_or_its_disks(self):
+    def test_a_row_ends_with_its_time_or_its_disks(self):
         self.rebuild()
         self.wait_kept({self.first["uuid"]: True})
-        self.node.tool("lost-found", "delete", "--all").check_returncode()
-        wait_for(lambda: "no longer has the old disks" in self.client.history("box"), 60, "the owner is told")
+        shutil.rmtree(self.node.storage / "kept" / self.first["uuid"])
+        wait_for(lambda: "no longer has them" in self.client.history("box"), 60, "the owner is told")
         self.addCleanup(self.node.stop)
         for seconds in (3, 0):
             self.node.stop()
@@ -253,19 +276,20 @@ class Returns(MarkedBox):
             box = self.client.call("POST", "/instances/box/rebuild")
             self.assertEqual(seconds > 0, "undo_until" in box)
             wait_for(lambda box=box: not self.node.folder(box["replaces"]).exists(), 30, "the old disks have left")
+            wait_for(lambda: not self.node.kept(), 30, "they are erased")
             self.wait_kept({})
             self.client.refused(409, "POST", "/instances/box/undo")
 
     @slow
     def test_the_instance_of_a_lost_node_returns_elsewhere(self):
         before = self.snapshot()
-        self.rebuild("--snapshot", "before", "-p", self.other.name)
+        self.return_to("before", "-p", self.other.name)
         later = self.write()
         self.client.call("POST", "/instances/box/poweron")
         self.other.kill()
         self.client.wait("box", "error", 120)
-        self.assertIn("specify another node", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "before"))
-        done = self.run_sf("instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
+        self.assertIn("specify another node", self.fails(REFUSED, "instance", "restore", "box", "before"))
+        done = self.run_sf("instance", "restore", "box", "before", "-p", self.node.name)
         self.assertIn("cannot stop the old guest until it is back", done.stderr)
         self.assertEqual(before, self.read())
         self.assertIn("is not responding", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
@@ -280,11 +304,11 @@ class Returns(MarkedBox):
         self.other.start({"UNDO_TIME": "1"})
         self.wait_well()
         self.snapshot()
-        old = self.rebuild("--snapshot", "before", "-p", self.other.name)["uuid"]
+        old = self.return_to("before", "-p", self.other.name)["uuid"]
         later = self.write()
         self.other.kill()
         self.client.wait("box", "error", 120)
-        self.rebuild("--snapshot", "before", "-p", self.node.name)
+        self.return_to("before", "-p", self.node.name)
         self.other.start()
         wait_for(lambda: not self.other.folder(old).exists(), 30, "the old disks have left", self.other.tail)
         self.assertIn(old, self.other.set_aside())
@@ -299,23 +323,13 @@ class Returns(MarkedBox):
 class Backups(MarkedBox):
     prefix, port, hosts, options = "undone", 22790, ("h1",), {}
 
-    def back_up(self, name):
-        self.node.tool("backup", f"/srv/{self.prefix}-{name}").check_returncode()
-        return f"/srv/{self.prefix}-{name}"
-
-    def restore(self, file):
-        self.node.stop()
-        wait_for(lambda: self.node.tool("restore", "--replace", file).returncode == 0, 10, "the backup is restored")
-        self.node.start()
-        self.wait_well()
-
     def test_a_guest_that_started_after_the_backup_keeps_its_disks_for_an_undo(self):
         self.snapshot()
         self.sf("instance", "restore", "box", "before", "--stopped")
         stopped = self.back_up("stopped")
         self.sf("instance", "poweron", "box")
         written = self.write()
-        self.restore(stopped)
+        self.restore_backup(stopped)
         self.rebuild()
         self.rebuild("--undo")
         self.assertEqual(written, self.read())
@@ -328,13 +342,13 @@ class Backups(MarkedBox):
         last = self.rebuild()["uuid"]
         self.wait_kept({kept: True})
         newer = self.back_up("newer")
-        self.restore(older)
+        self.restore_backup(older)
         self.wait_kept({kept: False, last: False})
-        self.restore(newer)
+        self.restore_backup(newer)
         self.wait_kept({kept: False})
         self.rebuild("--undo")
         self.assertEqual(written, self.read())
-        self.rebuild("--snapshot", "before")
+        self.return_to("before")
         self.assertEqual(before, self.read())
 
 
@@ -344,16 +358,16 @@ class Kills(MarkedBox):
 
     prefix, port, hosts, options = "kills", 22710, ("h1",), {}
 
-    def steps_of(self, *flags):
+    def steps_of(self, replace):
         """The metrics name the steps, so that a new one is not forgotten. libvirt_* are parts of one step."""
         self.node.stop()
         self.node.start()
-        self.wait_kept({self.rebuild(*flags)["replaces"]: True})
+        self.wait_kept({replace()["replaces"]: True})
         text = wait_for(lambda: 'step="files"' in (text := self.client.bare("GET", "/metrics").text) and text, 30,
                         "the last step is counted")
         steps = re.findall(r'_count{operation="(retire|build|remove)",step="(?!libvirt_)(\w+)"', text)
         self.assertGreater(len(steps), 12, steps)
-        return ["replace:record", "lost_found:record", *map(":".join, steps)]
+        return ["replace:record", "kept:move_in", *map(":".join, steps)]
 
     def crash_at(self, step, verb, body):
         old = self.place()[1]
@@ -369,7 +383,7 @@ class Kills(MarkedBox):
 
     def test_a_restore_loses_no_mark(self):
         before = self.snapshot()
-        for step in self.steps_of("--snapshot", "before"):
+        for step in self.steps_of(lambda: self.return_to("before")):
             later = self.write()
             self.crash_at(step, "restore", {"snapshot": "before"})
             self.assertEqual(before, self.read(), step)
@@ -379,7 +393,7 @@ class Kills(MarkedBox):
     def test_an_undo_loses_no_mark(self):
         self.rebuild()
         kept = self.write()
-        for step in ("lost_found:move_out", *self.steps_of("--undo")):
+        for step in ("kept:move_out", *self.steps_of(lambda: self.rebuild("--undo"))):
             present = self.write()
             self.crash_at(step, "undo", {})
             self.assertEqual(kept, self.read(), step)

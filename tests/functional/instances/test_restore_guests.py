@@ -13,8 +13,8 @@ from support.sf_program import SfTest
 
 @slow
 class Machines(SfTest):
-    def rebuild(self, name, *flags):
-        self.sf("instance", "rebuild", name, *flags, "--yes")
+    def restore(self, name, *words):
+        self.sf("instance", "restore", name, *words, "--yes")
         return self.client.show(name)["uuid"]
 
     def test_the_tpm_returns(self):
@@ -25,16 +25,12 @@ class Machines(SfTest):
         uuid = self.client.create("tpm", memory=128, windows=True, user_data=user_data(test_windows.COUNT_STARTS),
                                   disk=[{"base": self.offer("tiny", guest("tiny")), "bus": "virtio"}])["uuid"]
         first = starts(uuid)
-        self.assertIn("does not include the TPM",
-                      self.run_sf("instance", "snapshot", "tpm", "--name", "running").stderr)
-        self.assertIn("a new TPM", self.client.request("POST", "/instances/tpm/restore",
-                                                       {"snapshot": "running", "dry_run": True}).warning)
         self.sf("instance", "stop", "tpm")
-        self.sf("instance", "snapshot", "tpm", "--name", "stopped")
+        self.sf("instance", "snapshot", "tpm", "stopped")
         self.sf("instance", "poweron", "tpm")
         self.assertEqual(first + 1, starts(uuid, 2))
-        self.assertEqual(first + 1, starts(self.rebuild("tpm", "--snapshot", "stopped")))
-        self.assertEqual(first + 2, starts(self.rebuild("tpm", "--undo")))
+        self.assertEqual(first + 1, starts(self.restore("tpm", "stopped")))
+        self.assertEqual(first + 2, starts(self.restore("tpm", "--undo")))
         self.sf("instance", "delete", "tpm")
         self.sf("instance", "restore", "tpm", "stopped")
         self.assertEqual(first + 1, starts(self.client.show("tpm")["uuid"]))
@@ -51,20 +47,21 @@ class Machines(SfTest):
         uuid = self.client.wait(self.client.create("uefi", memory=128, uefi=True)["uuid"], "created")["uuid"]
         self.sf("instance", "poweroff", "uefi")
         mark_with(b"first")
-        self.sf("instance", "snapshot", "uefi", "--name", "before")
+        self.sf("instance", "snapshot", "uefi", "before")
         mark_with(b"later")
-        self.assertEqual(b"first", variables(self.rebuild("uefi", "--snapshot", "before")).read_bytes()[-5:])
-        self.assertEqual(b"later", variables(self.rebuild("uefi", "--undo")).read_bytes()[-5:])
+        self.assertEqual(b"first", variables(self.restore("uefi", "before")).read_bytes()[-5:])
+        self.assertEqual(b"later", variables(self.restore("uefi", "--undo")).read_bytes()[-5:])
         self.sf("instance", "delete", "uefi")
 
     def test_a_cd_returns_from_its_image_and_is_blank_without_that(self):
         disks = [{"base": self.offer("cd", disk_images.raw(b"a CD")), "type": "cdrom"}, {"size": 1}]
         made = self.client.wait(self.client.create("cd", disk=disks)["uuid"], "created")
-        self.warns("may be missing recent writes", "instance", "snapshot", "cd", "--name", "before")
-        box = self.client.show(self.rebuild("cd", "--snapshot", "before", "--disk-size", "2"))
+        self.warns("may be missing recent writes", "instance", "snapshot", "cd", "before")
+        self.warns("may be missing recent writes", "instance", "restore", "cd", "before", "--disk-size", "2", "--yes")
+        box = self.client.show("cd")
         self.assertEqual((made["disks"][0], 2), (box["disks"][0], box["disks"][1]["size"]))
         self.bed.sql(self.node.database, f"DELETE FROM blobs WHERE uuid = '{made['disks'][0]['blob_uuid']}'")
-        done = self.run_sf("instance", "rebuild", "cd", "--snapshot", "before")
+        done = self.run_sf("instance", "restore", "cd", "before")
         self.assertEqual((0, True), (done.returncode, "is blank" in done.stderr), done)
 
 
@@ -82,9 +79,9 @@ class Flushes(SfTest):
     def test_the_last_write_is_kept_and_a_hung_sync_blocks_nothing(self):
         self.client.create("box", self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
         self.write("first")
-        self.sf("instance", "snapshot", "box", "--name", "first")
+        self.sf("instance", "snapshot", "box", "first")
         self.write("second")
-        self.sf("instance", "rebuild", "box", "--snapshot", "first")
+        self.sf("instance", "restore", "box", "first")
         self.assertEqual("first\n", self.execute("cat /boot/note"))
         self.sf("instance", "rebuild", "box", "--undo")
         self.assertEqual("second\n", self.execute("cat /boot/note"))
@@ -159,9 +156,9 @@ END""")
         self.shell(f"""sf instance create box --disk 4G@{self.debian} --memory 512
             sf ssh box 'echo before >mine'""")
         (_, key, _), size = self.look()
-        self.shell("""sf instance snapshot box --name before
+        self.shell("""sf instance snapshot box before
             sf ssh box 'echo later >mine'
-            sf instance rebuild box --snapshot before --memory 768 --disk-size 7G""")
+            sf instance restore box before --memory 768 --disk-size 7G""")
         self.assertEqual((["before", key, "1"], size + 3), self.look())
         self.shell("sf instance rebuild box --undo")
         self.assertEqual((["later", key, "1"], size), self.look())

@@ -9,7 +9,7 @@ import struct
 from support import disk_images
 from support import viewers
 from support.case import guest
-from support.cluster import BOOT, cluster, wait_for
+from support.cluster import BOOT, cluster, core, wait_for
 from support.three_nodes import ThreeNodes
 
 
@@ -103,6 +103,7 @@ class Snapshots(ThreeNodes):
         else:
             self.fail(self.here.history(uuid))
 
+    @core
     def test_of_one_that_is_off(self):
         self.here.call("POST", f"/instances/{self.uuid}/poweroff")
         self.addCleanup(self.here.call, "POST", f"/instances/{self.uuid}/poweron")

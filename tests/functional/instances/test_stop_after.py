@@ -8,7 +8,7 @@ import time
 import uuid
 
 from support.client import Client
-from support.cluster import slow, wait_for
+from support.cluster import core, slow, wait_for
 from support.sf_program import NOT_ALLOWED, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -78,8 +78,13 @@ class Starts(SmallCluster):
             answers = pool.map(lambda n: clients[n % 3].request("POST", f"/instances/{instances[n]}/poweron"),
                                range(len(instances)))
             statuses = collections.Counter(answer.status for answer in answers)
-        power = collections.Counter(one["power_state"] for one in self.client.call("GET", "/instances"))
-        self.assertEqual((statuses[200], statuses[507]), (power["on"], power["off"]))
+
+        def power() -> collections.Counter:
+            return collections.Counter(one["power_state"] for one in self.client.call("GET", "/instances"))
+
+        # The other nodes have made two thirds of these changes.
+        wait_for(lambda: power() == collections.Counter(on=statuses[200], off=statuses[507]), 1,
+                 f"the power states fit {statuses}", lambda: str(power()))
         return statuses
 
     def test_of_16_parallel_starts_exactly_four_fit_a_node_or_a_quota(self) -> None:
@@ -129,6 +134,7 @@ class StopAfter(SmallCluster):
         bob = invite("bob")
         self.assertIn("stop_at", bob.create("new"))
 
+    @core
     def test_a_stopped_instance_keeps_all_but_cpus_and_memory_and_its_start_can_fail(self) -> None:
         self.client.call("POST", "/networks", {"name": "lab", "netblock": "10.8.0.0/24", "provide_dhcp": False})
         box = self.stopped("box", cpus=3, placed_on=self.node.name, network=[{"network_uuid": "lab"}])
@@ -138,7 +144,7 @@ class StopAfter(SmallCluster):
 
         other = self.running("other", cpus=2, placed_on=self.node.name)
         self.assertRegex(self.fails(REFUSED, "instance", "start", "box"),
-                         "2 of 4 CPUs in use, 3 more needed.*sf instance snapshot box .* restore box -p OTHER_NODE")
+                         r"2 of 4 CPUs in use, 3 more needed.*sf instance set box -p \S+ && sf instance start box")
         self.limit(cpus=4)
         self.assertRegex(self.client.refused(507, "POST", f"/instances/{box}/poweron"),
                          r"CPU quota exceeded.*used by other \(2\)$")
@@ -181,11 +187,10 @@ class StopAfter(SmallCluster):
         for number in range(2):
             self.running(f"other{number}", cpus=NODE_CPUS, placed_on=home)
             for command in self.fails(REFUSED, "instance", "start", "box").rpartition(": ")[2].split("&&"):
-                # The second restore asks before it deletes the disks that the first one has kept.
-                answer = ["--yes"] if "restore" in command and number > 0 else []
-                self.run_sf(*command.split()[1:], *answer).check_returncode()
+                self.run_sf(*command.split()[1:]).check_returncode()
             moved = self.client.show("box")
             self.assertEqual(("on", True), (moved["power_state"], moved["node"] != home))
+            self.assertIsNone(moved.get("requested_placement"))
             home = moved["node"]
             self.client.call("POST", "/instances/box/poweroff")
 

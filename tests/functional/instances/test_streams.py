@@ -15,10 +15,11 @@ import urllib.parse
 
 from support.case import guest
 from support.client import DEADLINE, patience
-from support.cluster import BOOT, HOSTS, SF, cluster, slow, wait_for
+from support.cluster import BOOT, HOSTS, SF, cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 CLIENT = "h4"
 
 

@@ -7,10 +7,12 @@ import tempfile
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, cluster, core, slow, wait_for
+from support.live_disks import run_io
 from support.sf_program import SfTest
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 MOST_BASES = 3  # below one file
 
 
@@ -55,12 +57,11 @@ class ThinSnapshots(ThreeNodes, SfTest):
         self.assertEqual((None, base["virtual size"]), (base["depends_on"], thin["virtual size"]))
         self.assertLess(thin["size"], base["size"] / 4)
         self.assertEqual("on", self.here.show(uuid)["power_state"])
-        self.assertNotIn("mirror", self.nodes[0].virsh("dumpxml", self.nodes[0].domain(uuid)))
         self.here.delete(uuid)
         again = self.create("second", f"sf://blob/{thin['uuid']}", node=1, memory=128)
         self.here.wait_console(again, "TINY BOOTS=2[^$]*TINY BOOTED", BOOT)
         with tempfile.TemporaryDirectory() as folder:
-            self.assertEqual("", self.sf("blob", "download", thin["uuid"], f"{folder}/thin"))
+            self.assertEqual("", self.sf("image", "download", f"sf://blob/{thin['uuid']}", f"{folder}/thin"))
             subprocess.run(["qemu-img", "convert", "-O", "raw", "thin", "disk"], cwd=folder, check=True)
             self.assertEqual({"thin", "disk", base["uuid"]}, {path.name for path in pathlib.Path(folder).iterdir()})
             self.assertEqual(thin["virtual size"], pathlib.Path(folder, "disk").stat().st_size)
@@ -92,15 +93,28 @@ class ThinSnapshots(ThreeNodes, SfTest):
             blob = self.here.call("GET", f"/images/{name}")["blob_uuid"]
             self.assertEqual(below, self.here.call("GET", f"/blobs/{blob}")["depends_on"])
 
-    def test_several_running_disks_are_copied_in_full(self):
-        empty = cluster().images.offer("/thin/empty.qcow2", disk_images.qcow2())
-        uuid = self.create("two", None, disk=[{"base": empty}, {"base": empty}, {"size": 1}])
-        for blob in self.snapshot(uuid, all=True).values():
-            self.assertIsNone(blob["depends_on"])
-        self.assertIsNone(self.snapshot(uuid, device="vdd")["vdd"]["depends_on"])
-        self.here.call("POST", f"/instances/{uuid}/poweroff")
-        thin = [blob["depends_on"] for blob in self.snapshot(uuid, all=True).values()]
-        self.assertEqual([True, True, False], [base is not None for base in thin])
+    def test_running_disks_keep_only_what_differs_from_their_images(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "image").write_bytes(disk_images.qcow2("8M"))
+        subprocess.run(["qemu-io", "-c", "write -q -P 1 1M 7M", folder / "image"], check=True)
+        image = cluster().images.offer("/thin/filled.qcow2", (folder / "image").read_bytes())
+        uuid = self.create("two", None, disk=[{"base": image, "size": 1}, {"base": image}, {"size": 1}])
+        node = self.nodes[0]
+        changes = {"vda": ("write -q -P 2 1025k 4k", "discard -q 2M 4M", "write -q -P 3 500M 64k"),
+                   "vdc": ("write -q -P 0 7M 512",)}
+        for device, commands in changes.items():
+            run_io(node, node.domain(uuid), device, *commands)
+        blobs = self.snapshot(uuid, all=True)
+        self.assertIsNone(blobs["vdd"]["depends_on"])
+        self.assertEqual([], list(node.folder(uuid).glob("copy-*")))
+        for device, size in (("vda", "1G"), ("vdc", "8M")):
+            self.assertLess(blobs[device]["size"], 1 << 20)
+            self.sf("image", "download", f"sf://blob/{blobs[device]['uuid']}", f"{folder}/{device}/")
+            expected = folder / f"{device}.expected"
+            subprocess.run(["qemu-img", "create", "-q", "-fqcow2", "-Fqcow2", "-bimage", expected, size], check=True)
+            subprocess.run(["qemu-io", "-d", "unmap", *(f"-c{one}" for one in changes[device]), expected], check=True)
+            thin, = (one for one in (folder / device).iterdir() if one.name != blobs[device]["depends_on"])
+            subprocess.run(["qemu-img", "compare", "-q", expected, thin], check=True)
 
     def test_nodes_that_have_the_image_need_no_copy_of_it(self):
         image = cluster().images.offer("/thin/known.qcow2", disk_images.qcow2("3M"))

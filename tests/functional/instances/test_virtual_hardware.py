@@ -8,8 +8,9 @@ import re
 import shutil
 
 from support.case import NodeTest, guest, user_data
-from support.cluster import ROOT, slow, wait_for
+from support.cluster import ROOT, gate, slow, wait_for
 
+pytestmark = gate
 BOOT = 120
 # The guest prints its kinds of sleep, and a checksum of its PCI devices.
 DESCRIBE = """#!/bin/sh

@@ -46,7 +46,7 @@ class ByteHistory(contextlib.AbstractContextManager):
         for owner in (f"{letter}{seed}" for letter in self.tenants):
             self.admin.call("POST", "/auth/namespaces", {"namespace": owner, "key_name": "k", "key": "secret"})
             self.clients[owner] = nodes[0].client(owner, "secret")
-        self.ledger = Ledger(self.clients, self.rng)
+        self.ledger = Ledger(self.clients, self.rng, counts)
         self.labs = {owner: {} for owner in self.clients}
         self.sizes = itertools.count(64)
         self.under_way = []  # snapshots that were accepted
@@ -57,6 +57,8 @@ class ByteHistory(contextlib.AbstractContextManager):
             for instance in self.admin.call("DELETE", "/instances", everything):
                 self.admin.wait(instance, "deleted")
             self.admin.call("DELETE", "/artifacts", everything)
+            for kept in self.ledger.listed(owner):
+                self.admin.call("DELETE", f"/kept-disks/{kept}")
 
     def play(self, steps):
         for owner in self.clients:
@@ -67,12 +69,6 @@ class ByteHistory(contextlib.AbstractContextManager):
             self.finish_snapshots()
             self.ledger.check()
             self.counts[method.__name__] += 1
-        if self.can_return:
-            kept = {one.predecessor.uuid: True for one in self.ledger.machines.values() if one.predecessor}
-            wait_for(lambda: self.set_aside() == kept, 30, rules.ONE_UNDO_IS_KEPT, lambda: f"{self.set_aside()} {kept}")
-
-    def set_aside(self):
-        return {uuid: for_undo for node in self.nodes.values() for uuid, for_undo in node.set_aside().items()}
 
     # ---- calls
 
@@ -143,35 +139,34 @@ class ByteHistory(contextlib.AbstractContextManager):
 
     # ---- what follows a call
 
-    def welcome(self, owner, instance, base):
+    def welcome(self, owner, instance, base, is_purged=False):
         """Checks a new disk, and gives it a mark of its own."""
         view = self.clients[owner].wait(instance, ["created", "error"])
         require(view["state"] == "created", rules.BAD_IS_REFUSED, view["error_message"])
         machine = Machine(owner, view["name"], instance, self.nodes[view["node"]], base, base.file.mark, view["memory"])
         found = marks.mark_on_disk(machine.node, instance)
         require(found == machine.mark, rules.IMAGE_IS_MEANT, base, found)
-        self.enter(machine)
+        self.enter(machine, is_purged=is_purged)
 
     def welcome_back(self, instance, earlier, memory, stopped=False):
-        owner, name = earlier.owner, earlier.name
+        owner, is_undo = earlier.owner, earlier in self.ledger.kept
+        name = self.ledger.present_name(earlier) if is_undo else earlier.name
         view = self.clients[owner].wait(instance, "created")
-        is_undo = any(one.predecessor is earlier for one in self.ledger.machines.values())
-        machine = dataclasses.replace(earlier, uuid=instance, node=self.nodes[view["node"]], memory=memory,
+        machine = dataclasses.replace(earlier, name=name, uuid=instance, node=self.nodes[view["node"]], memory=memory,
                                       has_run=not stopped)
         shown = view["disk_spec"][0]["base"], view["memory"], view["disk_total"]
         require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2),
                 rules.UNDO_IS_LAST_STARTED if is_undo else rules.RETURN_IS_WHOLE, earlier, view)
-        self.enter(machine, is_undo)
+        self.enter(machine, earlier)
         if name in IN_LAB:  # Its owner also takes back the changes of the file.
-            self.labs[owner][name] = {"name": name, **self.settings(earlier.base.word), "memory": memory}
+            self.labs[owner][name] = {"name": name, **self.settings(earlier.base.word), "memory": memory,
+                                      "side_channels": view["side_channels"]}
 
-    def enter(self, machine, is_undo=False):
-        key = machine.owner, machine.name
-        if machine.name != MEMBER and (old := self.ledger.machines.get(key)):
-            passes_undo_on = bool(old.predecessor) and not old.has_run and not is_undo
-            self.counts["(passed on)"] += passes_undo_on
-            machine.predecessor, machine.snapshots = old.predecessor if passes_undo_on else old, old.snapshots
-        self.ledger.machines[key] = machine
+    def enter(self, machine, source=None, is_purged=False):
+        if machine.name == MEMBER:
+            self.ledger.machines[machine.owner, MEMBER] = machine
+        else:
+            self.ledger.enter(machine, source, keeps_old=not is_purged)
         if machine.has_run:
             self.write(machine)
 
@@ -370,9 +365,8 @@ class ByteHistory(contextlib.AbstractContextManager):
         if not machine or not machine.snapshots:
             return False
         self.delete(owner, [machine.name])
-        self.ledger.deleted.remove(machine)
         name = self.rng.choice(list(machine.snapshots))
-        earlier = dataclasses.replace(machine.snapshots[name][0], predecessor=None)
+        earlier = machine.snapshots[name][0]
         made = self.sf_instance(owner, "restore", earlier.uuid, name, "--yes")
         self.welcome_back(made["uuid"], earlier, earlier.memory)
 
@@ -385,9 +379,9 @@ class ByteHistory(contextlib.AbstractContextManager):
         source, name = self.rng.choice(sources), self.rng.choice(PLAIN)
         self.delete(owner, [name])
         snapshot = self.rng.choice(list(source.snapshots))
-        earlier = dataclasses.replace(source.snapshots[snapshot][0], name=name, predecessor=None, snapshots={})
+        earlier = source.snapshots[snapshot][0]
         made = self.sf_instance(owner, "create", name, "--snapshot", f"{earlier.uuid}/{snapshot}", "-I", SSH_KEY)
-        self.welcome_back(made["uuid"], earlier, earlier.memory)
+        self.welcome_back(made["uuid"], earlier.as_clone(name), earlier.memory)
 
     @step(5)
     def restore_from_damaged_replica(self, owner):
@@ -416,7 +410,7 @@ class ByteHistory(contextlib.AbstractContextManager):
     def undo(self, owner):
         if not self.can_return or not (machine := self.any_machine(owner, (*PLAIN, *IN_LAB, MEMBER))):
             return False
-        earlier = machine.predecessor
+        earlier = self.ledger.newest_kept(owner, machine.name)
         answer = self.call_after_dry_run(machine, self.actor_for(owner), "POST", f"/instances/{machine.uuid}/undo", {})
         self.judge(answer.status == 200, earlier is not None)
         if earlier:
@@ -501,6 +495,8 @@ class ByteHistory(contextlib.AbstractContextManager):
             else:
                 bases[name] = self.base_of_change(owner, owner, machine)
                 entries[name] = {"name": name, **self.settings(bases[name].word)}
+                # Another size alone would only restart it.
+                entries[name]["side_channels"] = [f"port{entries[name]['memory']}"]
         text = json.dumps({"name": "lab", "instances": list(entries.values())})
         tried, done = (self.sf(owner, "--simple", "apply", "-", flag, stdin=text) for flag in ("--dry-run", "--yes"))
         self.judge(tried.returncode == 0, all(base.fits for base in bases.values()))

@@ -119,7 +119,7 @@ class Speller:
         return entry
 
     def interface(self, lab, nic, floats):
-        fields = {"float": True, "open_ports": [22, "53/udp"]} if floats else {}
+        fields = {"float": True, "open_ports": [22, "53-60/udp"]} if floats else {}
         if nic["host"] and nic["network"] in lab["networks"]:
             fields["address"] = address(lab, nic["network"], nic["host"])
         short = {"name": nic["network"], **fields} if fields else nic["network"]
@@ -146,7 +146,7 @@ class Speller:
         if instance["note"]:
             entry["metadata"] = {"note": instance["note"]}
         if instance["lifetime"]:
-            entry["delete_after"] = self.rng.choice((instance["lifetime"], f"{instance['lifetime'] // 3600}h"))
+            entry["delete_after"] = self.rng.choice((f"{instance['lifetime']}s", f"{instance['lifetime'] // 3600}h"))
         return entry
 
     def group(self, name, group):
@@ -229,6 +229,16 @@ def kept_addresses_asked_for(applied, lab, addresses):
     kept = {has for name, nic in nics if not nic["host"] for has in addresses.get(name, ())
             if has.rpartition(".")[0] == lab["networks"][nic["network"]]["block"]}
     return kept & {address(lab, nic["network"], nic["host"]) for _, nic in nics if nic["host"]}
+
+
+def loses_disk(applied, lab, name):
+    """Returns whether an instance that is in both files needs more than a restart."""
+    return any(applied["instances"][name][field] != lab["instances"][name][field] for field in ("image", "key"))
+
+
+def shrinks_disk(applied, lab, name):
+    old, new = applied["instances"][name], lab["instances"][name]
+    return not new["image"] and new["size"] < old["size"] and not loses_disk(applied, lab, name)
 
 
 def needs_successor(applied, lab, name, addresses):

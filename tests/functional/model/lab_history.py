@@ -29,6 +29,10 @@ SAME_VERDICT = "the dry run gives the real run's verdict"
 Run = collections.namedtuple("Run", "status output errors")
 
 
+def has_disks_of(new: dict | None, old: dict) -> bool:
+    return bool(new) and old["uuid"] in (new["uuid"], *new.get("former_uuids", ()))
+
+
 class LabHistory:
     """`counts` has the steps: edits, changes by hand, and runs of sf. `broken` has the rules that did not hold."""
 
@@ -181,8 +185,10 @@ class LabHistory:
             self.counts["edits"] += 1
         text = self.speller.text(lab)
         obstacle = model.obstacle(self.applied, lab, self.strangers_network)
-        self.log.append(f"---- {obstacle or 'a file that works'}\n{text}")
         before, began = self.look(), time.time()
+        if any(model.shrinks_disk(self.applied, lab, name) for name in lab["instances"].keys() & before.keys()):
+            obstacle = "a disk would shrink"
+        self.log.append(f"---- {obstacle or 'a file that works'}\n{text}")
         dry_run = self.apply(text, "--dry-run")
         self.check(self.versions(before) == self.versions(self.look()), "a dry run changes nothing")
         if model.may_lack_room(self.applied, lab) and "CPU quota exceeded" in dry_run.errors:
@@ -222,7 +228,7 @@ class LabHistory:
             self.check(run.output.startswith(dry_run.output), "the dry run gives the real run's plan")
         after = self.look()
         self.check_disks(lab, before, after)
-        lost = {name for name, one in before.items() if after.get(name, {}).get("uuid") != one["uuid"]}
+        lost = {name for name, one in before.items() if not has_disks_of(after.get(name), one)}
         named = {line.split()[4] for line in dry_run.output.splitlines() if line.startswith("    loses disk ")}
         self.check(named == lost, "the plan names each disk that is lost", named, lost)
         if run.status == 0:
@@ -244,6 +250,8 @@ class LabHistory:
                 addresses = [nic["ipv4"] for nic in old["interfaces"]]
                 stays = not model.needs_successor(self.applied, lab, name, addresses)
                 self.check(new, "a disk goes only if the successor exists", name)
+                self.check(model.loses_disk(self.applied, lab, name) or has_disks_of(new, old),
+                           "a disk stays if a restart is enough", name)
             else:
                 stays = name == "stranger" or name in staying_members
             self.check(not stays or new.get("uuid") == old["uuid"], DISK_STAYS, name)
@@ -274,7 +282,7 @@ class LabHistory:
             self.check(not asked["host"] or nic["ipv4"] == model.address(lab, asked["network"], asked["host"]),
                        "an instance has its fixed address", nic)
         if nics and nics[0]["floating"]:
-            self.check(nics[0]["open_ports"] == [22, "53/udp"], "a floating address has the ports of the file", nics)
+            self.check(nics[0]["open_ports"] == [22, "53-60/udp"], "a floating address has the ports of the file", nics)
 
     def check_deadline(self, lifetime, old, new, began):
         if old and self.applied["instances"][new["name"]]["lifetime"] == lifetime:

@@ -262,14 +262,14 @@ class Machine(RuleBasedStateMachine):
     def leftovers(self):
         """Blobs, events and the rows of deleted objects stay for a while, as the manual says."""
         live = ("instance_groups", "ports", "addresses", "uploads", "namespace_limits", "lesser_keys",
-                "namespace_budgets", "namespace_children", "namespace_trust", "blob_metadata",
+                "kept_disks", "namespace_budgets", "namespace_children", "namespace_trust", "blob_metadata",
                 "interfaces WHERE live", "artifacts WHERE live",
                 "networks WHERE vni <> 0 AND state <> 'deleted'",
                 "instances WHERE state <> 'deleted' OR group_uuid <> ''")
         bed = self.nodes[0].bed
         left = bed.sql(self.nodes[0].database, " UNION ".join(f'SELECT "{rows}" FROM {rows}' for rows in live))
         for node in self.nodes:
-            left += [path for folder in ("instances", "blobs/uploads", "lost-found")
+            left += [path for folder in ("instances", "kept", "blobs/uploads", "lost-found")
                      for path in (node.storage / folder).glob("*-*") if not is_kept_for_snapshot(path)]
             ours = node.cluster_id[:8]
             left = left or bed.run(node.host, "sh", "-c", f"""

@@ -69,17 +69,24 @@ def mark_in(qcow2):
     return qcow2[at + PLACE:at + PLACE + LENGTH]
 
 
-def mark_on_disk(node, instance, disk=0):
-    """Returns what the guest would read. A blank disk has None."""
-    qcow2 = (node.folder(instance) / f"disk{disk}.qcow2").read_bytes()
+def layers_of_disk(node, instance, disk=0, directory="instances"):
+    """Yields the file of a disk, and then that of its image, if it has one."""
+    root = node.bed.proc(node.host) / "root"  # It also has what the host has mounted.
+    storage = root / node.options["STORAGE_PATH"].lstrip("/")
+    qcow2 = (storage / directory / instance / f"disk{disk}.qcow2").read_bytes()
+    yield qcow2
     at, length = struct.unpack_from(">QI", qcow2, 8)
-    if mark_in(qcow2) or not at:
-        return mark_in(qcow2)
-    return mark_in((node.bed.disk(node.host) / qcow2[at:at + length].decode().lstrip("/")).read_bytes())
+    if at:
+        yield (root / qcow2[at:at + length].decode().lstrip("/")).read_bytes()
 
 
-def write_mark(node, instance, mark, disk=0):
+def mark_on_disk(node, instance, disk=0, directory="instances"):
+    """Returns what the guest would read. A blank disk has None."""
+    return next(filter(None, map(mark_in, layers_of_disk(node, instance, disk, directory))), None)
+
+
+def write_mark(node, instance, mark, disk=0, place=PLACE):
     """Does what a guest would do. No QEMU may have the disk open."""
     path = f"{node.options['STORAGE_PATH']}/instances/{instance}/disk{disk}.qcow2"
     subprocess.run(node.bed.inside(node.host, "qemu-io", "-f", "qcow2", "-t", "unsafe", "-c",
-                                   f"write -q -s /dev/stdin {PLACE} {LENGTH}", path), input=mark, check=True)
+                                   f"write -q -s /dev/stdin {place} {LENGTH}", path), input=mark, check=True)

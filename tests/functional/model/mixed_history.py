@@ -71,13 +71,12 @@ class MixedHistory(ByteHistory):
         self.counts["(renamed)"] += name != earlier.name
         for taken in (machine.name, name):
             self.delete(owner, [taken])
-        self.ledger.deleted.remove(machine)
         made = self.sf_instance(owner, "restore", earlier.uuid, snapshot, "--as", name, *["--stopped"] * stopped)
-        self.welcome_back(made["uuid"], dataclasses.replace(earlier, name=name, predecessor=None), earlier.memory,
-                          stopped)
+        self.welcome_back(made["uuid"], dataclasses.replace(earlier, name=name), earlier.memory, stopped)
 
     def undo_with_sf(self, owner):
-        if not (machine := self.any_machine(owner, NAMES)) or not (earlier := machine.predecessor):
+        machine = self.any_machine(owner, NAMES)
+        if not machine or not (earlier := self.ledger.newest_kept(owner, machine.name)):
             return False
         self.welcome_back(self.sf_instance(owner, "restore", machine.uuid, "--undo")["uuid"], earlier, earlier.memory)
 

@@ -40,7 +40,7 @@ class Call:
         if self.is_("POST /instances/{}/interfaces"):
             return {"network": [self.body["network"]]}
         if self.is_("POST /groups", "POST /groups/{}", "PUT /groups/{}", "POST /groups/{}/roll",
-                    "POST /groups/{}/ports", "POST /groups/{}/restricted-ports"):
+                    "POST /groups/{}/ports"):
             return {**(self.target or {}).get("instance", {}), **self.body.get("instance", {})}
         return {}
 
@@ -221,8 +221,8 @@ def bypasses_sources(call):
     has_list = any(one.get("from") not in (None, "all") for one in (call.body, *nics, *ports))
     floats = call.verb == "float" or any(nic["floating"] for nic in nics) or any(
         nic.get("float") for nic in call.interfaces())
-    return has_list and floats and (call.verb in ("float", "restricted-ports", "interfaces") or call.method == "PUT"
-                                    or call.is_("POST /groups/{}"))
+    return has_list and floats and (call.verb in ("float", "interfaces") or call.method == "PUT"
+                                    or (call.verb == "ports" and "from" in call.body) or call.is_("POST /groups/{}"))
 
 
 def exceeds_reach(call):
@@ -284,7 +284,7 @@ CAUSES = (
     ("its sources need ports", (400,), lambda call: call.verb == "float" and call.body["ports"] == "all"
      and (call.body["from"] or (call.target or {}).get("from") or "all") != "all"),
     ("a floating address would bypass a list", (409,), bypasses_sources),
-    ("its group decides the open ports", (409,), has_ports_of_group),
+    ("its group decides the open ports and sources", (409,), has_ports_of_group),
     ("its reach exceeds that of the namespace", (403,), exceeds_reach),
     ("the key does not exist", (404,), key_is_missing),
     ("no member is ready", (503,), no_member_can_be_taken),

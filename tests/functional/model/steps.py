@@ -36,8 +36,12 @@ WITHOUT_STEP = {
                                                              "DELETE /apply-lock"),
     "is about the content of disks: test_bytes": (
         "POST /instances/{ref}/named-snapshots", "DELETE /instances/{ref}/named-snapshots/{snapshot}",
-        "POST /instances/{ref}/restore", "POST /instances/{ref}/undo",
-        "POST /named-snapshots/{uuid}/restore", "POST /named-snapshots/{uuid}/clone", "DELETE /named-snapshots/{uuid}"),
+        "POST /instances/{ref}/restore", "POST /instances/{ref}/undo", "POST /instances/{ref}/set",
+        "POST /named-snapshots/{uuid}/restore", "POST /named-snapshots/{uuid}/clone", "DELETE /named-snapshots/{uuid}",
+        "POST /kept-disks/{uuid}/restore", "POST /kept-disks/{uuid}/clone", "DELETE /kept-disks/{uuid}"),
+    "acts on the instances of all histories: test_set": ("POST /nodes/{name}/move", "POST /nodes/{name}/recover"),
+    "only changes what sf apply asks: test_kept_disks": ("POST /deleted-labs",),
+    "is a snapshot whose blob gets a label: test_image_save": ("POST /instances/{ref}/image-saves",),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),
 }
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",
@@ -262,8 +266,8 @@ class AllSteps(GroupSteps):
                                                "ipv4": wanted.get("address", ANY),
                                                "model": wanted.get("model", "virtio")}}
 
-    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat", ports=one_of("all", [22, "53/udp"], None),
-          sources=one_of(None, "all", OFFICE))
+    @step("POST /interfaces/{uuid}/float", "POST /interfaces/{uuid}/defloat",
+          ports=one_of("all", [22, "53-60/udp"], None), sources=one_of(None, "all", OFFICE))
     def float(self, ports, sources):
         nic = self.pick("interfaces")
         self.call(f"POST /interfaces/{nic['uuid']}/{'float' if ports else 'defloat'}", ports=ports,
@@ -298,24 +302,23 @@ class AllSteps(GroupSteps):
         self.call(f"POST /groups/{group['uuid']}/ports", port=port)
         return {("groups", group["uuid"]): {"published": [{"port": port, "to": port}]}}
 
-    @step("POST /instances/{ref}/restricted-ports", "POST /groups/{ref}/restricted-ports",
+    @step("POST /instances/{ref}/ports", "POST /groups/{ref}/ports",
           kind=one_of("interfaces", "groups"), sources=one_of("all", OFFICE))
     def change_sources(self, kind, sources):
         one = self.pick(kind, lambda one: self.world.is_kept(kind, one) and one["published"])
         first, *others = one["published"]
         owner, place = ((f"groups/{one['uuid']}", {}) if kind == "groups" else
                         (f"instances/{one['instance_uuid']}", {"network": one["network_uuid"]}))
-        self.call(f"POST /{owner}/restricted-ports", port=first["port"], **place, **{"from": sources})
+        self.call(f"POST /{owner}/ports", port=first["port"], **place, **{"from": sources})
         changed = {"port": first["port"], "to": first["to"], **({} if sources == "all" else {"from": sources})}
         return {(kind, one["uuid"]): {"published": [changed, *others]}}
 
-    @step("POST /instances/{ref}/public-ports", "POST /groups/{ref}/public-ports",
-          "PUT /auth/namespaces/{name}/public-ports", kind=one_of("instances", "groups"), port=PORTS)
+    @step("PUT /auth/namespaces/{name}/public-ports", kind=one_of("instances", "groups"), port=PORTS)
     def ask_for_a_public_port(self, kind, port):
         """The nodes of the histories offer no port, so a grant alone must open nothing."""
         one = self.pick(kind)
         self.admin("PUT /auth/namespaces/OWNER/public-ports", ports=str(port))
-        answer = self.send(self.owner, self.key, f"POST /{kind}/{one['uuid']}/public-ports", {"port": port})
+        answer = self.send(self.owner, self.key, f"POST /{kind}/{one['uuid']}/ports", {"port": port, "public": True})
         promise(answer.status in (400, 404, 409), "only a port that the nodes offer becomes public", answer)
         return {}
 

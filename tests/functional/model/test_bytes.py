@@ -5,6 +5,7 @@ SF_STEPS=N runs new seeds until they have made N steps. SF_SEED=N repeats a seed
 """
 
 import collections
+import functools
 import math
 import os
 import pathlib
@@ -13,12 +14,15 @@ import unittest
 
 from model import ledger
 from model.byte_history import ByteHistory
+from model.kept_history import KeptHistory
 from model.mixed_history import MixedHistory
-from support.cluster import LONG, SF
+from model.set_history import SetHistory
+from support.cluster import LONG, SF, core, gate
+from support.stop_times import QuickNode
 from support.three_nodes import ThreeNodes
 
 STEPS = int(os.environ.get("SF_STEPS", 3000 if LONG else 0))
-STEPS_OF_SEED, MIXED_STEPS_OF_SEED = 100, 40
+STEPS_OF_SEED, MIXED_STEPS_OF_SEED, KEPT_STEPS_OF_SEED = 100, 40, 60
 
 
 class WithoutGuests(ThreeNodes):
@@ -33,9 +37,7 @@ class WithoutGuests(ThreeNodes):
         self.counts = collections.Counter()
 
 
-class Bytes(WithoutGuests):
-    prefix, port = "bytes", 21300
-
+class Seeded(WithoutGuests):
     def play(self, kind, steps, cases):
         seeds = random.sample(range(10**9), math.ceil(STEPS / STEPS_OF_SEED)) or [1]
         for seed in [int(os.environ["SF_SEED"])] if "SF_SEED" in os.environ else seeds:
@@ -48,14 +50,47 @@ class Bytes(WithoutGuests):
         for case in cases:
             self.assertTrue(self.counts[case], self.counts)
 
+
+class Bytes(Seeded):
+    prefix, port = "bytes", 21300
+
     def test_histories(self):
         self.play(ByteHistory, STEPS_OF_SEED,
                   ("(refused)", "(overlaps)", "(restored)", "(undone)", "(changed)", "(truncated)",
                    "restore_from_damaged_replica", "restore_deleted", "clone", "take_in_series"))
 
+    @gate
+    def test_histories_with_resizes_and_moves(self) -> None:
+        self.play(SetHistory, MIXED_STEPS_OF_SEED, ("resize", "move"))
+
+    @core
     def test_mixed_histories(self):
         self.play(MixedHistory, MIXED_STEPS_OF_SEED,
                   ("(interrupted)", "(renamed)", "(passed on)", "clone", "undo_with_sf", "apply_unchanged_lab_file"))
+
+
+@gate
+class KeptBytes(Seeded):
+    """The node has a file system of its own, so that the history can fill it."""
+
+    prefix, port, hosts, kind = "keptbytes", 25720, ("h2",), QuickNode
+    options = {**WithoutGuests.options, "DISK_RESERVE": "0"}
+
+    @classmethod
+    def make(cls, host, name):
+        cls.mount = staticmethod(cls.mount_xfs(host, f"/srv/{name}", "14g"))
+        return super().make(host, name)
+
+    def cut_power(self):
+        node, = self.nodes
+        self.bed.hosts("crash", node.host)
+        node.ended()
+        self.bed.hosts("boot", node.host)
+        self.mount()
+
+    def test_each_ended_disk_can_be_restored_or_an_event_says_why_not(self):
+        self.play(functools.partial(KeptHistory, cut_power=self.cut_power), KEPT_STEPS_OF_SEED,
+                  ("(retried)", "(killed)", "(power cut)", "(evicted)", "(undeleted)", "rebuild_on_full_node"))
 
 
 class FaultsOfARelease(WithoutGuests):

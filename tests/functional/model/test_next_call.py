@@ -11,9 +11,10 @@ import time
 
 from support import disk_images
 from support.client import DEADLINE, Client
-from support.cluster import cluster
+from support.cluster import cluster, core
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 STEPS = int(os.environ.get("SF_STEPS", 0))
 SEED = int(os.environ.get("SF_SEED", random.randrange(10**9) if STEPS else 1))
 

@@ -17,10 +17,16 @@ class Blame(ThreeNodes):
     def causes(self, kind: str = "problems") -> dict[str, list[str]]:
         return {one["name"]: one["causes"] for one in self.nodes[1].client().call("GET", "/status")[kind]}
 
+    def forwarding_hosts(self) -> list[str]:
+        table = f"shakenfist_forwarding_{self.cluster_id[:8]}"
+        return [host for host in self.hosts if table in self.bed.run(host, "nft", "list tables ip6")]
+
     def test_ipv6_is_missed_only_if_another_node_has_it(self) -> None:
         self.wait_well()
         stranger = self.nodes[0].client("strangers", "secret")
         self.addCleanup(stranger.delete, stranger.create("box")["uuid"])
+        # Later tests share the hosts, and a killed daemon would leave forwarding on.
+        self.addCleanup(wait_for, lambda: not self.forwarding_hosts(), 30, "no host forwards", self.forwarding_hosts)
         made = self.here.request("POST", "/networks", {"name": "dual", "netblock": "10.6.0.0/24", "ipv6": True})
         self.addCleanup(self.here.call, "DELETE", "/networks/dual")
         self.assertIn("no node has IPv6, so guests of dual", str(made.headers))

@@ -148,10 +148,12 @@ class Connections(ThreeNodes):
     def test_a_resumed_connection_ends_with_its_port(self) -> None:
         self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
         kept, ending = self.visit(), {}
-        for route, address in (("ports", self.publish_address), ("public-ports", self.bed.address("h2"))):
-            port = next(PORTS)
-            self.client.call("POST", f"/instances/flows/{route}", {"port": port, "to": port})
-            ending[port] = self.connect(self.guest, port, ("infra",), address, str(port))
+        for public, address in ((False, self.publish_address), (True, self.bed.address("h2"))):
+            for count in (1, 3):
+                ports = [next(PORTS) for _ in range(count)]
+                first, port, last = ports[0], ports[count // 2], ports[-1]
+                self.client.call("POST", "/instances/flows/ports", {"port": first, "last_port": last, "public": public})
+                ending[f"{first}-{last}"] = self.connect(self.guest, port, ("infra",), address, str(port))
         self.move()
         for port, visit in ending.items():
             self.assertEqual("goes on", self.fate(visit))
@@ -176,7 +178,7 @@ class Connections(ThreeNodes):
         cell = ("h3", "ip", "netns", "exec", "cell")
 
         def admit(port: int, sources: str, **fields: bool) -> None:
-            self.client.call("POST", "/instances/cell/restricted-ports", {"port": port, "from": sources, **fields})
+            self.client.call("POST", "/instances/cell/ports", {"port": port, "from": sources, **fields})
 
         def visits() -> dict[int, Connection]:
             ports = {next(PORTS): address for address in (self.publish_address, self.bed.address("h2"))}
@@ -209,7 +211,7 @@ class Connections(ThreeNodes):
             address, port = self.second_address(host), next(PORTS)
             self.bed.run("infra", "ip", "route", "add", address, "via", self.bed.address(host))
             self.addCleanup(self.bed.run, "infra", "ip", "route", "del", address)
-            self.client.call("POST", "/instances/flows/public-ports", {"port": port, "to": port})
+            self.client.call("POST", "/instances/flows/ports", {"port": port, "to": port, "public": True})
             self.addCleanup(self.client.call, "DELETE", f"/instances/flows/ports/{port}")
             self.assertEqual("goes on", self.fate(self.connect(self.guest, port, ("infra",), address, str(port))))
 
@@ -257,7 +259,7 @@ class Connections(ThreeNodes):
         self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
         for host in self.hosts:
             port, to = next(PORTS), next(PORTS)
-            self.client.call("POST", "/instances/flows6/public-ports", {"port": port, "to": to})
+            self.client.call("POST", "/instances/flows6/ports", {"port": port, "to": to, "public": True})
             connections.append(self.connect(guest, to, ("infra",), dual_stack.address_of(host), str(port)))
         self.move()
         self.assertEqual(["reset", *["goes on"] * 3], [self.fate(one) for one in connections])

@@ -130,11 +130,6 @@ class Faults(ThreeNodes):
 
     @slow
     @timed
-    def test_cut_off_from_all_it_is_replaced_in_time(self):
-        self.test_cut_off_from_all_it_is_replaced_and_ends_when_it_is_back()
-
-    @slow
-    @timed
     def test_cut_off_so_that_it_hears_nothing_it_is_replaced_too(self):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host, "--in"),
                              lambda: self.bed.hosts("heal"))

@@ -9,10 +9,11 @@ import time
 
 from support import stand_ins
 from support.case import guest
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 NETBLOCK, GUEST, NEIGHBOUR, FREE, ROUTER = (
     "10.9.0.0/24", "10.9.0.10", "10.9.0.11", "10.9.0.77", "10.9.0.1")
 # Sends as different senders, again and again, and prints which of them the neighbour answers.

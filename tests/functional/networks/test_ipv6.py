@@ -51,7 +51,7 @@ class OnALan(DualStack):
 
     def publish(self) -> dict:
         self.addCleanup(self.client.request, "DELETE", f"/instances/six/ports/{PUBLIC}")
-        return self.client.call("POST", "/instances/six/public-ports", {"port": PUBLIC, "to": 80})
+        return self.client.call("POST", "/instances/six/ports", {"port": PUBLIC, "to": 80, "public": True})
 
     def test_a_guest_gets_its_address_its_router_and_its_name(self) -> None:
         self.assertEqual(self.ipv6_of(self.lab, self.nic["ipv4"]), self.nic["ipv6"])
@@ -138,6 +138,9 @@ class OnALan(DualStack):
 class OnRentedServers(OnALan):
     prefix, port = "rented6", 19620
     rented = True
+    # These cases are about the guest's own network, which does not depend on the uplink.
+    test_a_rebuilt_guest_gets_its_address_again = test_without_nat_there_is_an_address_and_no_router = None
+    test_debian_needs_no_setting = test_ifupdown_is_not_held_up = None
 
 
 class OneHost(DualStack):

@@ -93,9 +93,9 @@ class PacketTest(DualStack):
             self.client.call("POST", f"/instances/{name}/poweroff")
             self.attach(node, name, network, nic)
 
-    def add_group(self, network: dict) -> None:
+    def add_group(self, network: dict, **more: int) -> None:
         self.client.call("POST", "/groups", {
-            "name": "member", "ready": "created", "ports": [{"port": OF_GROUP, "from": [OFFICE]}],
+            "name": "member", "ready": "created", "ports": [{"port": OF_GROUP, "from": [OFFICE], **more}],
             "instance": {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "network": [{"network_uuid": "plain"}]}})
         self.addCleanup(lambda: self.network_node().client().call("DELETE", "/groups/member"))
         wait_for(lambda: self.client.call("GET", "/groups/member")["complete"], 60, "the group is complete")
@@ -363,6 +363,34 @@ class AcrossTwoNodes(PacketTest):
         self.sf("instance", "publish", "box", str(OF_GROUP))  # It works only when the gateway has all changes.
         self.check([*rows("tcp"), Row("outside", "the last change", "box", ARRIVES, to(gateway, OF_GROUP))],
                    is_settled=False)
+
+    def test_a_range_opens_both_ends_to_its_sources_and_nothing_beside_it(self) -> None:
+        plain = self.network("plain")
+        self.add_guests(plain, "box", "web2")
+        self.add_group(plain, port=24000, last_port=24999)
+        floating = self.float("box", "--ports", "7000-7999,7500,60000-61000/udp", "--from", OFFICE)
+        self.sf("instance", "publish", "web2", "22000-22999", "--from", OFFICE)
+        self.sf("instance", "publish", "web2", "23000:22500", "--from", OFFICE)
+        self.sf("instance", "publish", "box", f"{PUBLIC + 1}-{PUBLIC + 3}", "--public",
+                "--from", f"{OFFICE},{OFFICE6}")
+        self.assertIn("cannot be public", self.client.refused(
+            409, "POST", "/instances/box/ports", {"port": FOR_ALL, "last_port": FOR_ALL + 1, "public": True}))
+        shared = (plain["floating_gateway"], self.publish_address)
+        nodes = [find(host) for host in self.hosts for find in (self.bed.address, address_of)]
+        ranges = (("box", [floating], 7000, 7999, "tcp udp"), ("box", [floating], 60000, 61000, "udp"),
+                  ("web2", shared, 22000, 23000, "tcp udp"), ("member", shared, 24000, 24999, "tcp udp"),
+                  ("box", [*shared, *nodes], PUBLIC + 1, PUBLIC + 3, "tcp udp"))
+        rows = [Row("outside", sent, name, is_listed and first <= port <= last and sent[:3] in protocols, (sent,))
+                for name, addresses, first, last, protocols in ranges for address in addresses
+                for source, is_listed in zip((OFFICE6, STRANGER6) if ":" in address else (OFFICE, STRANGER),
+                                             (True, False))
+                for port in {first - 1, first, last - 1, last, last + 1} for sent in to(address, port, source)]
+        # A guest picks the ports of its own queries from 32768 on.
+        rows += [Row("box", f"from {own} to {peer}:{port}", "outside", arrives, (f"udp,,{peer},{port},{own}",))
+                 for own, peer, port, arrives in ((60500, STRANGER, 123, ARRIVES), (60500, STRANGER, 4000, IS_STOPPED),
+                                                  (60500, OFFICE, 4000, ARRIVES), (7600, STRANGER, 123, IS_STOPPED),
+                                                  (61001, STRANGER, 4000, ARRIVES))]
+        self.check(rows, is_settled=False)
 
     def test_three_tiers(self) -> None:
         lab = yaml.safe_load(manual.examples("Three tiers")[0].replace("203.0.113.0/24", OFFICE))

@@ -9,11 +9,12 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from support import lan_frames, manual, stand_ins
-from support.cluster import slow, wait_for
+from support import lan_frames, manual, remedies, stand_ins
+from support.cluster import gate, slow, wait_for
 from support.lan import LAN, MTU, REQUEST, ROUTER, LanNodes, address_of, tap_of
 from support.sf_program import REFUSED, SfCommands
 
+pytestmark = gate
 MAC = "02:00:91:00:00:07"
 MACHINE = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
@@ -183,8 +184,9 @@ class Lan(SfCommands, LanNodes):
         wait_for(lambda: "LAN" not in self.node.status()[1], 30, "the rule ends the problem")
         self.on("h1", f"iptables -D {bridged}")
         self.node.wait_problem("drops their packets on br0")
-        self.on("h1", f"{setting}=0")
-        wait_for(lambda: "LAN" not in self.node.status()[1], 30, "the problem ends")
+        remedies.type_on(self.node, remedies.wait_remedy(self.node, "LanFiltered"),
+                         "sudo sysctl net.bridge.bridge-nf-call-iptables=0 net.bridge.bridge-nf-call-ip6tables=0")
+        remedies.wait_end(self.node, "LanFiltered")
 
     def test_a_bridge_follows_the_mtu_of_its_port_and_its_loss_is_a_problem(self) -> None:
         self.give_role_to(self.node)

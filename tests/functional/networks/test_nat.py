@@ -6,10 +6,11 @@ import base64
 import time
 
 from support.case import guest
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import check_time, timed, within
 
+pytestmark = core
 NETBLOCK, GUEST, STRANGER = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
 FLOATING_NETWORK = "192.168.77.0/24"  # must differ from other clusters on these hosts
 

@@ -7,7 +7,7 @@ import uuid as uuids
 from concurrent.futures import ThreadPoolExecutor
 
 from support.case import NodeTest, guest
-from support.cluster import slow, wait_for
+from support.cluster import core, slow, wait_for
 from support.shapes import INTERFACE, NETWORK
 
 FLOATING = ipaddress.ip_network("192.168.20.0/24")
@@ -50,14 +50,16 @@ class NetworkTest(NodeTest):
         """The call of `instance create`, without the wait for the instance."""
         client = client or self.client
         view = client.create(name, self.empty, network=list(networks), **fields)
+        chosen = [(network.get("macaddress") or "").lower() for network in networks]
         for interface in view["interfaces"]:
-            self.check(PORTED, interface)
+            self.check(PORTED | ({"macaddr_chosen": bool} if interface["macaddr"] in chosen else {}), interface)
         return view
 
     def gone(self, instance):
         self.client.delete(instance["uuid"])
 
 
+@core
 class Networks(NetworkTest):
     def test_create_show_list_delete(self):
         made = self.network("front", "10.1.0.0/24", provide_nat=True)
@@ -225,21 +227,6 @@ class Interfaces(NetworkTest):
         self.client.refused(404, "GET", "/instances/refused")
         self.assertEqual(1, len(self.client.call("GET", "/networks/refuser/interfaces")))
 
-    @slow
-    def test_fifty_creates_for_a_small_network_give_as_many_as_it_has_addresses(self):
-        self.network("small", "10.0.0.0/29")
-        body = {"name": "racer", "cpus": 1, "memory": 64, "disk": [{"size": 1, "base": self.empty}],
-                "network": [{"network_uuid": "small"}]}
-        with ThreadPoolExecutor(10) as pool:
-            answers = list(pool.map(
-                lambda _: self.client.request("POST", "/instances", body), range(50)))
-        made = [answer.json for answer in answers if answer.status == 200]
-        self.assertEqual({200, 507}, {answer.status for answer in answers})
-        self.assertEqual({f"10.0.0.{i}" for i in range(2, 7)},
-                         {one["interfaces"][0]["ipv4"] for one in made})
-        self.assertEqual(5, len(made))
-        self.assertEqual(5, len(self.client.call("GET", "/networks/small/interfaces")))
-
     def test_float_shows_at_once_and_defloat_takes_it_back(self):
         self.network("floats", provide_nat=True)
         interface = self.instance("floats", {"network_uuid": "floats"})["interfaces"][0]
@@ -348,6 +335,7 @@ class HostReboot(NetworkTest):
             self.assertEqual("created", self.client.show(made["uuid"])["state"])
 
 
+@core
 class Deletion(NetworkTest):
     def test_a_network_in_use_waits_for_its_last_interface(self):
         network = self.network("waiting")

@@ -8,7 +8,7 @@ import subprocess
 
 from support import stand_ins
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
@@ -113,7 +113,7 @@ class PublicPorts(ThreeNodes):
     def setUp(self):
         super().setUp()
         self.keep_role_from(self.nodes[0])
-        self.here.call("POST", "/instances/web/public-ports", {"port": PUBLIC, "to": 80})
+        self.here.call("POST", "/instances/web/ports", {"port": PUBLIC, "to": 80, "public": True})
         self.wait_answers(self.addresses)
 
     def ask(self, addresses, kind="tcp", port=PUBLIC, size=1, place=("infra",)):
@@ -177,6 +177,7 @@ class PublicPorts(ThreeNodes):
         wait_for(lambda: [answer == "closed" for answer in self.ask(self.addresses, place=self.inside("far"))]
                  == [True, False, True], 20, "a list still limits the guest")
 
+    @core
     def test_a_port_is_private_until_it_is_made_public_and_can_be_closed(self):
         self.here.call("POST", "/instances/web/ports", {"port": PRIVATE, "to": 80})
         gateway = self.networks[0]["floating_gateway"]
@@ -206,7 +207,7 @@ class PublicPorts(ThreeNodes):
         for status, port, cause in ((409, NOT_OFFERED, "offer: 21080-21099"),
                                     (403, NOT_GRANTED, "granted ports: 21080-21081"),
                                     (409, PUBLIC, f"public port {PUBLIC} is already in use")):
-            answer = self.here.request("POST", "/instances/far/public-ports", {"port": port})
+            answer = self.here.request("POST", "/instances/far/ports", {"port": port, "public": True})
             self.assertEqual(status, answer.status)
             self.assertIn(cause, answer.json["error"])
         self.here.refused(403, "POST", "/instances/far/ports", {"port": NOT_GRANTED, "public": True})

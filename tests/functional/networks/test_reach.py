@@ -3,12 +3,14 @@
 the outside, with its resolver."""
 
 import contextlib
+import ipaddress
 import subprocess
 
 from support import stand_ins
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, core, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 OUTSIDE = "198.51.100"
 NAMES = {"good.example": f"{OUTSIDE}.1", "cdn.elsewhere": f"{OUTSIDE}.2", "bad.example": f"{OUTSIDE}.3",
          "more.example": f"{OUTSIDE}.4", "floating.good.example": "203.0.113.3"}
@@ -92,6 +94,37 @@ class Reach(Guarded):
     def reaches(self, name):
         address = self.look_up(name)
         return bool(address) and self.pings("job", address)
+
+    def test_the_public_subnet_of_the_nodes_is_closed_unless_a_list_from_before_the_upgrade_had_the_internet(self):
+        campus, neighbour = "198.18.7.0/24", self.second_address("h200")
+        self.bed.run("infra", "ip", "address", "add", f"{neighbour}/24", "dev", "under")
+        self.addCleanup(self.bed.run, "infra", "ip", "address", "del", f"{neighbour}/24", "dev", "under")
+        for name, reach in (("old", ["internet"]), ("named", ["good.example"])):
+            self.admin.call("POST", "/auth/namespaces", {"namespace": name, "key_name": "k", "key": "secret"})
+            self.admin.call("PUT", f"/auth/namespaces/{name}/reach", {"reach": reach})
+        client = self.nodes[0].client("old", "secret")
+        network = client.call("POST", "/networks", {"name": "lab", "netblock": "10.7.0.0/24", "reach": ["internet"]})
+        self.addCleanup(client.call, "DELETE", "/networks/lab")
+        self.addCleanup(client.call, "DELETE", "/instances", {"confirm": True})
+        self.serving(network)
+        self.guest(self.nodes[0], client, "student", network)
+        wait_for(lambda: self.pings("student", LISTED), 30, "the internet answers")
+        self.assertFalse(self.pings("student", neighbour))
+
+        # The rows now look as if the nodes last ran release 0.7.0, and the schema has just been migrated.
+        self.bed.sql(self.database, "UPDATE nodes SET public_subnets = NULL;"
+                                    " UPDATE schema_steps SET applied_at = UNIX_TIMESTAMP(NOW(6)) WHERE step = 63")
+        self.admin.call("POST", "/auth/namespaces", {"namespace": "new"})
+        for node in self.nodes:
+            node.stop()
+            node.start({"PUBLISH_ADDRESS": "198.18.7.255"})
+            self.addCleanup(node.start)
+            self.addCleanup(node.stop)
+        kept = sorted(map(str, ipaddress.ip_network(campus).address_exclude(ipaddress.ip_network("198.18.7.255"))))
+        reaches = {one["name"]: one["reach"] for one in self.admin.call("GET", "/auth/namespaces")}
+        self.assertEqual([[*kept, "internet"], ["good.example"], ["internet"], None],
+                         [reaches[name] for name in ("old", "named", "new", "system")])
+        wait_for(lambda: self.pings("student", neighbour), 30, "the guest has kept the subnet")
 
     def test_only_what_is_listed_can_be_reached(self):
         client = self.here

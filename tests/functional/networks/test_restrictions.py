@@ -3,7 +3,6 @@
 test_isolation sends the packets."""
 
 import json
-import re
 from typing import Any
 
 import yaml
@@ -22,7 +21,11 @@ class Restrictions(SfTest):
         self.addCleanup(self.client.call, "DELETE", "/objects", {"confirm": True})
 
     def apply(self, lab: dict | str, *words: str) -> str:
-        return self.sf("apply", "-", "--yes", *words, stdin=lab if isinstance(lab, str) else json.dumps(lab))
+        """These guests have no agent, so a restart with other interfaces has a warning."""
+        done = self.run_sf("apply", "-", "--yes", *words, stdin=lab if isinstance(lab, str) else json.dumps(lab))
+        errors = [line for line in done.stderr.splitlines() if "might not configure its new interfaces" not in line]
+        self.assertEqual((0, []), (done.returncode, errors), done.stdout)
+        return done.stdout
 
     def box(self, **nic: Any) -> None:
         self.sf("network", "create", "front")
@@ -61,7 +64,8 @@ class Restrictions(SfTest):
         self.sf("instance", "publish", "box", "443", "--from", OFFICE, "--from", "198.51.100.7")
         self.sf("instance", "publish", "box", "443:8443")
         self.assertRegex(self.sf("instance", "ports", "box"), f"443 +8443 +{HOME},{OFFICE}")
-        for wrong in ("", "none", "203.0.113.1/24", "example.com"):
+        self.assertIn("--from is empty", self.fails(USAGE, "instance", "publish", "box", "443", "--from", ""))
+        for wrong in (",", "none", "203.0.113.1/24", "example.com"):
             self.assertIn("--from", self.fails(REFUSED, "instance", "publish", "box", "443", "--from", wrong))
 
         self.sf("instance", "float", "box", "--ports", "8443", "--from", OFFICE)
@@ -77,12 +81,11 @@ class Restrictions(SfTest):
         self.client.call("POST", "/groups", {"name": "web", "keep": 0,
                                              "instance": {**BLANK, "network": [{"network_uuid": "front"}]}})
         for owner, port in (("/instances/box", 443), ("/groups/web", 444)):
-            for route, body in (("ports", {"to": 8443, "from": OFFICE}), ("restricted-ports", {"from": HOME})):
-                made = self.client.call("POST", f"{owner}/{route}", {"port": port, **body})
+            for body in ({"to": 8443, "from": OFFICE}, {"from": HOME}):
+                made = self.client.call("POST", f"{owner}/ports", {"port": port, **body})
                 self.assertEqual((8443, [body["from"]]), (made["to"], made["from"]))
-            for route, body in (("ports", {"public": True}), ("public-ports", {})):
-                self.assertIn("cannot be public",
-                              self.client.refused(409, "POST", f"{owner}/{route}", {"port": 80, **body}))
+            self.assertIn("cannot be public",
+                          self.client.refused(409, "POST", f"{owner}/ports", {"port": 80, "public": True}))
 
     def test_a_second_published_port_cannot_bypass_a_list(self) -> None:
         self.box()
@@ -103,7 +106,7 @@ class Restrictions(SfTest):
         self.box(float=True, open_ports=[22, "443/udp"])
         self.sf("instance", "publish", "box", "4443:443/tcp", "--from", OFFICE)
         before, = self.client.show("box")["interfaces"]
-        at_address, at_ports = f"/interfaces/{before['uuid']}/float", "/instances/box/restricted-ports"
+        at_address, at_ports = f"/interfaces/{before['uuid']}/float", "/instances/box/ports"
         nic = {"network_uuid": "front", "float": True, "open_ports": [22]}
         whole = {**BLANK, "name": "box", "network": [nic], "ports": [{"port": 2222, "to": 22, "from": OFFICE}]}
         for method, path, request in (
@@ -272,8 +275,10 @@ class Restrictions(SfTest):
 
     def test_an_undo_that_brings_back_an_interface_opens_only_what_is_open(self) -> None:
         def lab(network: str, sources: str, ports: list[int]) -> dict:
+            """Another network alone would only restart it, which has no undo."""
             return {"name": "lab", "networks": [{"name": "front"}, {"name": "back"}], "instances": [
-                {**BLANK, "name": "box", "ports": [{"port": port, "from": sources} for port in ports],
+                {**BLANK, "name": "box", "side_channels": [network],
+                 "ports": [{"port": port, "from": sources} for port in ports],
                  "networks": [{"name": network, "float": True, "open_ports": ports, "from": sources}]}]}
 
         self.apply(lab("front", f"{OFFICE},{HOME}", [80, 443]))
@@ -297,7 +302,7 @@ class Restrictions(SfTest):
             self.run_sf("--async", "block", "instance", *step.split()).check_returncode()
         self.assertEqual([{"port": 443, "to": 443}], self.client.show("box")["interfaces"][0]["published"])
 
-    def test_a_restore_after_a_deletion_opens_what_was_open_last_or_nothing(self) -> None:
+    def test_a_restore_after_a_deletion_opens_what_was_open_last(self) -> None:
         def ways_in() -> tuple:
             nic, = self.client.show("box")["interfaces"]
             return bool(nic["floating"]), nic["open_ports"], nic["published"]
@@ -312,14 +317,4 @@ class Restrictions(SfTest):
         last = (True, [22], [{"port": 8443, "to": 443, "protocol": "tcp"}])
         self.sf("--async", "block", "instance", "delete", "box")
         self.run_sf("--async", "block", "instance", "restore", "box", "open").check_returncode()
-        self.assertEqual(last, ways_in())
-
-        # An earlier release did not record the last ports at a deletion.
-        self.sf("--async", "block", "instance", "delete", "box")
-        self.bed.sql(self.node.database, "UPDATE named_snapshots SET instance_record ="
-                                         " JSON_REMOVE(instance_record, '$.has_last_ways_in') WHERE name = 'open'")
-        said = self.run_sf("--async", "block", "instance", "restore", "box", "open").stderr
-        self.assertEqual((False, None, []), ways_in())
-        for command in re.findall(r"(?m): sf (instance .*)$", said):
-            self.sf(*command.split())
         self.assertEqual(last, ways_in())

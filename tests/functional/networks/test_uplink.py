@@ -77,6 +77,26 @@ class Uplink(ThreeNodes):
         self.addCleanup(self.node.start)
         self.assertEqual("0", self.on_host("sysctl -n net.ipv4.conf.eth1.forwarding"))
 
+    def test_the_name_servers_of_the_host_are_asked_in_their_order(self) -> None:
+        """The first is silent, the second knows the name, and the third, which is behind another link, has another
+        address for it."""
+        silent, last, other_address = "203.0.113.9", "198.19.53.53", "192.0.2.81"
+        self.on_host(f"""ip address add 203.0.113.2/24 dev eth1; ip netns add farther
+            ip link add eth2 type veth peer name eth0 netns farther
+            ip address add 198.19.53.2/24 dev eth2; ip link set eth2 up
+            ip -n farther address add {last}/24 dev eth0; ip -n farther link set eth0 up
+            printf 'nameserver %s\\n' {silent} {RESOLVER} {last} >/etc/resolv.conf""")
+        self.addCleanup(self.on_host, "ip link del eth2; ip netns del farther")
+        self.enterContext(stand_ins.running(self.bed, HOST, *DNSMASQ[:3], "farther", *DNSMASQ[4:],
+                                            f"--host-record={NAME},{other_address}"))
+        self.start_with_guest({})
+
+        def ask() -> str:  # It repeats its query each second, and each repeat goes to the next server.
+            return self.in_guest(f"busybox nslookup -type=a -timeout=4 -retry=4 {NAME} 10.7.0.1")
+        wait_for(lambda: ADDRESS in ask(), 30, "the second server answers", self.node.tail)
+        self.on_host(f"ip -n far address del {RESOLVER}/24 dev eth0")
+        wait_for(lambda: other_address in ask(), 30, "the third server answers", self.node.tail)
+
     def test_the_floating_addresses_stay_when_a_vpn_takes_the_default_route(self) -> None:
         self.start_with_guest({})
         answered = wait_for(lambda: self.on_host("ip neighbour show proxy"), 30, "the gateway is answered for")

@@ -5,9 +5,10 @@ import json
 import pathlib
 import tempfile
 
-from support.cluster import cluster
+from support.cluster import cluster, core
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 MIXED = "the cluster runs {} guests, but this node would run {} guests"
 AMD64 = {"GUEST_ARCHITECTURE": "amd64"}
 

@@ -5,7 +5,9 @@ import re
 import unittest
 
 from support import disk_images
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, core, wait_for
+
+pytestmark = core
 
 
 class ClearHost(unittest.TestCase):

@@ -31,16 +31,6 @@ class FakedNode(Node):
     def start(self, **variables: str) -> None:
         super().start(SF_SPEEDUP="30", **faked_clock(self.bed, self.host), **variables)
 
-    def await_passes(self) -> None:
-        """Waits until the jobs that delete old objects have run from their beginning to their end."""
-        for job in ("heartbeat", "maintenance", "maintenance"):
-            metric = f'job_last_success_timestamp_seconds{{name="{job}"}}'
-            before = self.figure(metric)
-            wait_for(lambda: self.figure(metric) != before, 20, f"the job {job} has run", self.tail)
-
-    def lost_found(self) -> dict[str, dict]:
-        return {entry["name"]: entry for entry in json.loads(self.tool("lost-found", "--json").stdout)}
-
 
 class Clocks(ThreeNodes):
     """The first node has the clock of the database, as with `sf-node setup`."""
@@ -99,10 +89,11 @@ class Clocks(ThreeNodes):
         self.sql("UPDATE cluster SET value = 60 WHERE name = 'expiry_pause'")
 
     def assert_recoverable(self, name: str, node: FakedNode) -> None:
-        entry = wait_for(lambda: node.lost_found().get(f"system/{name}"), 60, f"{name} is in lost-found", node.tail)
-        self.assertAlmostEqual(DAY + 300, entry["seconds_left"], delta=1500)
-        self.assertEqual(0, node.tool("lost-found", "export", f"system/{name}", f"/srv/{name}").returncode)
-        self.assertIn(MARK, (self.bed.disk(node.host) / "srv" / name).read_bytes())
+        client = node.client()
+        kept, = wait_for(lambda: client.call("GET", "/kept-disks", {"instance": name}), 60, "it is kept", node.tail)
+        self.assertAlmostEqual(DAY, kept["seconds_left"], delta=1500)
+        wait_for(lambda: kept["uuid"] in node.kept(), 60, "its node has removed it", node.tail)
+        self.assertIn(MARK, (node.storage / "kept" / kept["uuid"] / "disk0.qcow2").read_bytes())
         self.assertNotIn("FilesSetAside", str(node.client().call("GET", "/status")))
 
 
@@ -138,7 +129,6 @@ class OneNode(Clocks):
         self.jump(0)
         self.sql("DELETE FROM cluster WHERE name = 'expiry_pause'")
         self.delete_all()
-        self.first.tool("lost-found", "delete", "--all")
 
     def make_all_that_expires(self) -> dict[str, Callable[[], object]]:
         """Each of these is over within eight days. Its function tells whether it is still there."""
@@ -146,7 +136,7 @@ class OneNode(Clocks):
         deadline = self.create("deadline", node, delete_after=7 * DAY)
         old = self.create("rebuilt", node)
         client.wait(client.call("POST", f"/instances/{old}/rebuild")["uuid"], "created")
-        wait_for(lambda: node.set_aside().get(old), 30, "the disks are kept for an undo")
+        wait_for(lambda: old in node.kept(), 30, "the disks are kept for an undo")
         client.call("POST", "/groups", {"name": "pool", "keep": 1, "instance": {
             "cpus": 1, "memory": 64, "disk": [{"size": 1}], "delete_after": 7 * DAY}})
         self.addCleanup(lambda: node.client().call("DELETE", "/groups/pool"))
@@ -168,7 +158,7 @@ class OneNode(Clocks):
         client.log_in()
         return {"instance": lambda: self.exists(deadline),
                 "member": lambda: self.exists(member),
-                "undo": lambda: node.set_aside().get(old),
+                "undo": lambda: old in node.kept(),
                 "row of a deleted instance": lambda: self.sql(f"SELECT 1 FROM instances WHERE uuid = '{deleted}'"),
                 "network for jobs": lambda: self.sql("SELECT 1 FROM networks WHERE for_jobs AND state = 'created'"),
                 "upload": lambda: (node.storage / "blobs/uploads" / upload).exists(),
@@ -205,7 +195,7 @@ class OneNode(Clocks):
         self.skip_pause()
         wait_for(lambda: gone() == set(things), 120, "all has expired", lambda: f"{gone()}\n{self.first.tail()}")
         self.assert_recoverable("deadline", self.first)
-        self.assertEqual(["system/deadline"], list(self.first.lost_found()))
+        self.assertEqual(1, len(self.first.kept()))
         self.assertFalse(self.is_paused(self.first))
 
     @slow
@@ -224,11 +214,8 @@ class OneNode(Clocks):
             client.call("POST", f"/instances/{uuid}/deleteafter", {"delete_after": 1})
             client.wait(uuid, "deleted")
         self.assert_recoverable("box", self.first)
-        self.assertEqual(["system/box"], list(self.first.lost_found()))
-        self.assertIn("its disks stay in lost-found", str(client.call("GET", "/events")))
+        self.assertEqual(1, len(self.first.kept()))
+        self.assertIn("its disks are kept on node", str(client.call("GET", "/events")))
 
-        self.first.stop()
-        record, = (self.first.storage / "lost-found").glob("*/lost.json")
-        record.write_text(json.dumps(json.loads(record.read_text()) | {"uptime_left": 600}))
-        self.first.start()
-        wait_for(lambda: not self.first.set_aside(), 60, "the last minutes have passed", self.first.tail)
+        self.sql(f"UPDATE kept_disks SET kept_until = kept_until - {DAY}")
+        wait_for(lambda: not self.first.kept(), 60, "their time is over", self.first.tail)

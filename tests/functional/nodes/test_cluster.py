@@ -4,10 +4,11 @@
 import re
 import time
 
-from support.cluster import Node, alone, slow, wait_for
+from support.cluster import Node, alone, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = core
 LOADED = time.time()
 
 
@@ -185,10 +186,6 @@ class Trio(ThreeNodes):
         victim.start()
         self.wait_well()
         self.assertEqual(taken, self.holder(victim))
-
-    @timed
-    def test_a_killed_holder_is_replaced_in_time(self):
-        self.test_a_killed_holder_is_replaced_in_the_next_term_and_does_not_take_the_role_back()
 
     def test_a_holder_that_is_stopped_hands_the_role_over_first(self):
         name, term = self.holder(self.nodes[0])

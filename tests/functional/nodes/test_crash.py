@@ -41,8 +41,9 @@ class Crash(NodeTest):
         environment = {"SHAKENFIST_API_URL": self.node.url, "SHAKENFIST_KEY": self.client.key,
                        "SHAKENFIST_NAMESPACE": self.client.namespace, "HOME": "/nonexistent"}
         with tempfile.NamedTemporaryFile() as file:
+            file.write(disk_images.raw())
             file.truncate(256 << 20)
-            upload = subprocess.Popen([str(SF), "artifact", "upload", file.name, "patient"],
+            upload = subprocess.Popen([str(SF), "image", "add", "patient", file.name],
                                       env=environment, stderr=subprocess.PIPE, text=True)
             wait_for(lambda: self.client.call("GET", "/upload"), 30, "it is under way")
             self.restart()

@@ -6,8 +6,9 @@ links, rules and resolvers."""
 import re
 import unittest
 
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, core, wait_for
 
+pytestmark = core
 NAME = "sf-check"
 REFUSING = "mysql://a:b@127.0.0.1:9/c"  # no server listens there
 # The rules that firewalld makes, shortened.

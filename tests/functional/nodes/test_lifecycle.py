@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, core, slow, wait_for
 from support.image_server import Held
 from support.times import measured, timed, within
 
@@ -20,6 +20,7 @@ class StopAndStart(NodeTest):
     def setUp(self):
         self.addCleanup(lambda: self.node.running() or self.node.start())
 
+    @core
     def test_sigterm_ends_it_and_leaves_instances_running(self):
         uuid = self.client.create("survivor", self.empty)["uuid"]
         self.client.wait(uuid, "created")
@@ -330,6 +331,8 @@ class FirstKey(NodeTest):
         named = node.tool("bootstrap-system-key", "--key-name", "ci", "--key-file", "/srv/first.key")
         self.assertEqual((0, 0), (printed.returncode, named.returncode), (printed, named))
         self.assertEqual("Added key ci to namespace system.\n", named.stdout)
+        twin = node.tool("bootstrap-system-key", "--key-name", "twin", "--key-file", "/srv/first.key")
+        self.assertIn("has the same secret", twin.stderr)
         node.start()
         self.addCleanup(node.kill)
         for key in (printed.stdout.strip(), "from a file"):

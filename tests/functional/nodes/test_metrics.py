@@ -13,10 +13,11 @@ import subprocess
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import ROOT, slow, wait_for
+from support.cluster import ROOT, core, slow, wait_for
 from support.manual import page, section
 from support.openapi import Description
 
+pytestmark = core
 BOARD = ROOT / "node/package/monitoring/grafana.json"
 ALERTS = ROOT / "node/package/monitoring/alerts.yml"
 ALERTS_TEST = ROOT / "tests/templates/alerts_test.yml"
@@ -264,14 +265,15 @@ class Metrics(NodeTest):
     def test_the_alerts_fire_when_they_should_and_else_not(self):
         self.promtool("test", "rules", str(ALERTS_TEST))
 
-    def test_each_alert_is_valid_and_has_a_test_and_a_row_in_the_manual(self):
+    def test_each_alert_is_valid_and_has_a_test_and_a_section_in_the_manual(self):
         self.promtool("check", "rules", str(ALERTS))
         tried = ALERTS_TEST.read_text()
-        rows = page("failures.md")
-        for alert in re.findall(r"- alert: (\w+)", ALERTS.read_text()):
-            self.assertIn(f'alertname="{alert}"', tried)
-        for row in re.findall(r'row: "(.*)"', ALERTS.read_text()):
-            self.assertIn(f"\n| {row} |", rows)
+        sections = re.findall(r"(?m)^### (\w+)$", page("reference.md"))
+        for alert in ALERTS.read_text().split("- alert: ShakenFist")[1:]:
+            name = alert.split()[0]
+            self.assertIn(f'alertname="ShakenFist{name}"', tried)
+            self.assertIn(f'manual: "docs/reference.md#{name.lower()}"', alert)
+            self.assertIn(name, sections)
 
     def test_the_manual_names_only_metrics_that_exist(self):
         named = set(re.findall(r"`([a-z_]+_total)\b", page("options.md")))

@@ -5,9 +5,10 @@ import os
 import signal
 
 from support import disk_images
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, core, slow, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = core
 NETBLOCK, ADDRESS = "10.13.0.0/24", "10.13.0.50"
 
 

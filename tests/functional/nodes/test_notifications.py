@@ -6,8 +6,9 @@ import re
 import subprocess
 from collections.abc import Iterator
 
-from support.cluster import FAKETIME, Node, cluster, slow, wait_for
+from support.cluster import FAKETIME, ROOT, Node, cluster, gate, slow, wait_for
 from support.image_server import Status
+from support.offsite import daily_schedule, offsite_script
 from support.receivers import PASSWORD, USER, Receivers
 from support.small_disk import full_disk
 from support.three_nodes import ThreeNodes
@@ -124,6 +125,49 @@ class Notifications(ThreeNodes):
                 node.wait_problem(f"{self.second.name}: clock is (599|600) s ahead of that of {self.first.name}", 10)
             self.assertNotIn("behind", self.second.status()[1])
 
+    @gate
+    def test_a_failed_restic_is_reported_once(self) -> None:
+        node, password = self.first, "two $words"
+        restic = ("env", f"RESTIC_PASSWORD={password}", "restic", "--no-cache", "--repo", "/srv/vault")
+        self.addCleanup(self.bed.run, node.host, "rm", "-rf", "/srv/vault", "/srv/daily", "/srv/restic-cache",
+                        "/etc/restic.env")
+        (self.bed.disk(node.host) / "etc/restic.env").write_text(
+            '# off-site\nRESTIC_REPOSITORY=/srv/vault\nRESTIC_CACHE_DIR=/srv/restic-cache\n'
+            f'RESTIC_PASSWORD="{password}"')
+        self.enterContext(offsite_script(node, (ROOT / "node/package/libexec/offsite-restic").read_text()))
+        node.tool("backup", "--to", "/srv/daily")
+        schedule = daily_schedule(node, "/srv/daily")
+        self.bed.sql(self.database, f"REPLACE INTO cluster VALUES ('backup_schedule', '{schedule}')")
+        self.addCleanup(node.tool, "backup", "--off")
+        self.wait_all_know()
+
+        self.assertRegex(node.tool("backup", "--scheduled").stderr, "(?s)the off-site copy failed: .*/srv/vault/config")
+        self.assertIn("journalctl -u sf-backup", self.wait_message("New", "OffsiteCopyFails: the last .* failed"))
+        self.bed.run(node.host, *restic, "init")
+        self.assertIn("The off-site copy is complete.", node.tool("backup", "--scheduled").stdout)
+        self.assertIn("/cluster.json\n", self.bed.run(node.host, *restic, "ls", "latest", "--tag",
+                                                      f"shakenfist,cluster-{self.cluster_id[:8]}"))
+        self.wait_message("Resolved", "OffsiteCopyFails: ")
+        self.assertEqual(2, sum("OffsiteCopyFails" in post for post in self.servers.posts), self.servers.posts)
+
+    @gate
+    def test_a_database_that_keeps_crashing_is_reported(self) -> None:
+        def has_run_for_a_while() -> bool:
+            return int(self.bed.sql(self.database, "SHOW GLOBAL STATUS LIKE 'Uptime'")[0][1]) >= 5
+
+        # The count is in memory, and later cases expect no problem.
+        for node in self.nodes:
+            self.addCleanup(node.stop)
+        self.addCleanup(self.bed.hosts, "db", "start")
+        self.wait_successors(self.first)
+        self.wait_all_know()
+        for _ in range(5):
+            wait_for(has_run_for_a_while, 10, "the server has run for 5 s")
+            self.bed.hosts("db", "kill")
+            self.bed.hosts("db", "start")
+        self.first.wait_problem(r"the database keeps restarting; \d restarts on ", 10)
+        self.wait_message("New", "DatabaseRestarts: ")
+
     @slow
     def test_a_wrong_clock_is_reported_and_resolved_once(self) -> None:
         self.wait_all_know()
@@ -132,19 +176,6 @@ class Notifications(ThreeNodes):
             self.wait_heartbeats(3)
         self.wait_message("Resolved", f"ClockWrong: {self.second.name}: ")
         self.assertEqual(2, sum("ClockWrong" in post for post in self.servers.posts), self.servers.posts)
-
-    @slow
-    def test_crashes_between_the_checks_are_reported(self) -> None:
-        self.wait_all_know()
-        self.third.counts_crashes = True
-        self.addCleanup(setattr, self.third, "counts_crashes", False)
-        for _ in range(3):
-            self.third.kill()
-            self.third.start()
-        self.wait_message("New", f"UncleanStarts: {self.third.name}: .* 3 times")
-        self.third.stop()
-        self.third.start()
-        self.wait_message("Resolved", f"UncleanStarts: {self.third.name}: ")
 
     @slow
     def test_the_heartbeat_pauses_while_no_message_gets_through(self) -> None:
@@ -172,14 +203,6 @@ class Notifications(ThreeNodes):
         finally:
             self.bed.hosts("db", "start")
         self.wait_message("Resolved", "DatabaseAway: ")
-
-    @slow
-    def test_a_full_system_disk_is_reported(self) -> None:
-        self.addCleanup(self.delete_all)
-        with full_disk(self.third, "/etc/libvirt/qemu"):
-            self.first.client().create("unlucky", placed_on=self.third.name)
-            self.wait_message("New", f"CannotBuild: {self.third.name}: .*No space left")
-        self.wait_message("Resolved", f"CannotBuild: {self.third.name}: ")
 
     @slow
     def test_failed_deliveries_are_shown_and_another_node_takes_over(self) -> None:

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests what a node does for its guests by its options and its disk, and when its work is cut short."""
 
-import os
-import subprocess
-
 from support.case import NodeTest
-from support.cluster import wait_for
+from support.cluster import core, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = core
 
 
 class OwnStart(NodeTest):
@@ -62,15 +61,7 @@ class OnXfs(ThreeNodes):
 
     @classmethod
     def make(cls, host, name):
-        image = cls.bed.dir / "xfs.raw"
-        cls.addClassCleanup(image.unlink)
-        subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=4g"], check=True)
-        loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
-        cls.addClassCleanup(subprocess.run, ["losetup", "--detach", loop], check=True)
-        device = os.stat(loop).st_rdev
-        cls.bed.run(host, "sh", "-ec", f"""mknod /dev/xfs b {os.major(device)} {os.minor(device)}
-            mount --mkdir /dev/xfs /srv/{name}; rm /dev/xfs""")
-        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", f"/srv/{name}")
+        cls.mount_xfs(host, f"/srv/{name}", "4g")
         return super().make(host, name)
 
     def test_a_disk_has_the_extent_size_hint_of_qemu(self):

@@ -2,8 +2,6 @@
 """A node leaves the cluster, and takes no file along unless the operator accepts that."""
 
 import concurrent.futures
-import re
-import subprocess
 
 from support import disk_images
 from support.cluster import SYSTEM_KEY, Node, cluster, slow, wait_for
@@ -70,7 +68,7 @@ class Retiring(RetiringCase):
     def test_drained_nodes_give_their_files_away(self) -> None:
         blob = self.store_on_both("kept")
         self.drain_and_await_verification(self.second)
-        self.assertIn("Nothing in use is left", self.typed("node", "drain", self.second.name)[1])
+        self.assertRegex(self.typed("node", "drain", self.second.name)[1], "(?s)Nothing in use is left.*node undrain")
         self.drain_and_await_verification(self.third)
         self.warns("No undrained node has 1 file (sf://upload/team/kept)", "node", "drain", self.third.name)
         self.sf("node", "undrain", self.node.name)
@@ -79,6 +77,17 @@ class Retiring(RetiringCase):
         self.stop(self.second, self.third)
         self.warns("sudo sf-node rotate-secrets", "node", "delete", self.second.name, self.third.name)
         self.assertEqual(disk_images.raw(b"kept"), self.here.request("GET", f"/blobs/{blob}/data").data)
+
+    def test_a_drain_names_the_disks_that_a_removal_would_lose(self) -> None:
+        client = self.node.client()
+        uuid = client.create("box", placed_on=self.second.name)["uuid"]
+        client.wait(uuid, "created")
+        client.call("DELETE", f"/instances/{uuid}")
+        self.addCleanup(client.call, "DELETE", f"/kept-disks/{uuid}")
+        client.wait(uuid, "deleted")
+        self.assertRegex(self.typed("node", "drain", self.second.name)[1],
+                         r"ends the undo for 1 kept disk set \(system/box/deleted-")
+        self.assertNotIn("undo", self.typed("node", "drain", self.third.name)[1])
 
     def test_the_last_copy_goes_only_by_force_and_its_owner_sees_that(self) -> None:
         self.store_on_both("nightly")
@@ -95,7 +104,7 @@ class Retiring(RetiringCase):
         self.warns("rotate-secrets", "node", "delete", by_status[409], "--force")
 
         self.assertRegex(self.sf("image", "list", client=self.here), r"nightly .* FILE MISSING")
-        self.warns("sf://upload/team/nightly is missing", "artifact", "list", client=self.here)
+        self.warns("the file of nightly is missing", "image", "show", "nightly", client=self.here)
         wait_for(lambda: "nightly: its file is missing" in self.run_sf("status", client=self.here).stdout, 5,
                  "her status names it")
         self.assertNotIn("nightly", str(self.node.client("strangers", "secret").call("GET", "/status")))
@@ -134,19 +143,15 @@ class Retiring(RetiringCase):
         self.here.wait(old, "created")
         self.sf("instance", "poweroff", old)
         self.assertIn(old, self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"))
-        advice = self.run_sf("node", "drain", self.second.name).stderr.replace("OTHER_NODE", self.third.name)
-        script = "".join(re.findall(r"^  sf --namespace .*\n", advice, re.MULTILINE))
-
-        def paste() -> subprocess.CompletedProcess[bytes]:
-            return subprocess.run(["sh", "-c", script], env=self.environment(), input=b"", capture_output=True,
-                                  timeout=300)
-
-        self.assertEqual(0, (done := paste()).returncode, done)
-        moved = self.here.show("box")
-        self.assertEqual("off", moved["power_state"])
-        self.assertEqual(0, (done := paste()).returncode, done)
-        taken, = self.here.call("GET", "/instances/box/named-snapshots")
-        self.assertEqual(moved["uuid"], taken["instance_uuid"], "the old snapshot must not replace the disks")
+        drain = "node", "drain", self.second.name
+        self.assertIn(f"sf node drain {self.second.name} --move", self.run_sf(*drain).stderr)
+        self.assertIn("sf instance set NAMESPACE/NAME -p any", self.run_sf(*drain, "--move").stderr)
+        self.sf("instance", "set", "team/box", "-p", "any")
+        self.run_sf(*drain, "--move").check_returncode()
+        self.assertEqual(self.third.name, self.here.show("box")["node"])
+        self.sf("instance", "set", "team/box", "-p", self.third.name)
+        self.assertEqual("off", self.here.show("box")["power_state"])
+        taken = self.here.take_named_snapshot("box", "moved")
         self.drain_only(self.second)
         wait_for(lambda: len(self.admin.call("GET", f"/blobs/{taken['disks'][0]['blob_uuid']}")["locations"]) > 1, 30,
                  "another node has the snapshot")
@@ -155,11 +160,13 @@ class Retiring(RetiringCase):
                  "libvirt's log is gone")
 
         self.stop(self.third)
-        status, shown = self.typed("node", "delete", self.third.name, keys="n\n")
+        said = self.fails(REFUSED, "node", "delete", self.third.name, "--yes")
+        self.assertIn("still has 1 instance (team/box)", said)
+        status, shown = self.typed("node", "delete", self.third.name, "--force", keys="n\n")
         self.assertEqual(REFUSED, status, shown)
         self.assertIn("with 1 instance (team/box). Continue?", shown)
         self.assertIn("have snapshots: team/box", shown)
-        self.assertEqual(0, self.typed("node", "delete", self.third.name, "--yes")[0])
+        self.assertEqual(0, self.typed("node", "delete", self.third.name, "--force", "--yes")[0])
         wait_for(lambda: not self.here.call("GET", "/instances"), 5, "the instance is deleted")
         self.warns("binding to a node is not restored", "instance", "restore", "team/box", "--stopped")
         self.sf("instance", "delete", "team/box")

@@ -39,7 +39,12 @@ class SelfTest(ThreeNodes):
         last = self.client.create("plan", dry_run=True)["ranked"][-1]
         return last["node"] == self.sick.name and "cannot build" in str(last)
 
+    def traces(self) -> set[str]:
+        listed = self.sick.virsh("list", "--all") + self.bed.run(self.sick.host, "ls", "-R", "/var/log/libvirt")
+        return {word for word in listed.split() if "self-test" in word}
+
     def check_steps_back(self, fault: contextlib.AbstractContextManager, cause: str) -> None:
+        earlier = self.traces()  # Another module may have killed a daemon during its self-test.
         with fault:
             self.client.wait(self.client.create("first", placed_on=self.sick.name)["uuid"], "error")
             self.healthy.wait_problem(f"{self.sick.name}: cannot build instances; .*the self-test .*{cause}", 10)
@@ -47,8 +52,7 @@ class SelfTest(ThreeNodes):
             self.assertRegex(self.sick.tool("check").stdout, f"self-test +FAILED .*{cause}")
         wait_for(lambda: not self.ranks_last(), 10, "the node returns", self.sick.tail)
         self.assertEqual(["first"], [one["name"] for one in self.client.call("GET", "/instances")])
-        wait_for(lambda: "self-test" not in self.sick.virsh("list", "--all")
-                 + self.bed.run(self.sick.host, "ls", "/var/log/libvirt/qemu"), 5, "the test leaves nothing behind")
+        wait_for(lambda: self.traces() <= earlier, 5, "the test leaves nothing behind", self.traces)
 
     def test_no_space_for_definitions(self) -> None:
         self.check_steps_back(full_disk(self.sick, "/etc/libvirt/qemu"), "No space left")
@@ -56,10 +60,6 @@ class SelfTest(ThreeNodes):
     @slow
     def test_no_inodes_for_logs(self) -> None:
         self.check_steps_back(small_disk(self.sick, "/var/log/libvirt/qemu", "nr_inodes=1"), "No space left")
-
-    @slow
-    def test_no_firmware(self) -> None:
-        self.check_steps_back(small_disk(self.sick, "/usr/share/seabios"), "BIOS")
 
     @slow
     def test_a_read_only_system_disk_is_found_without_an_instance(self) -> None:

@@ -10,9 +10,11 @@ import tempfile
 
 from support import disk_images, manual
 from support.case import guest
-from support.cluster import ROOT, SF, SYSTEM_KEY, Node, cluster, slow, wait_for
+from support.cluster import ROOT, SF, SYSTEM_KEY, Node, cluster, gate, slow, wait_for
 from support.image_server import Held
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Run:

@@ -282,24 +282,6 @@ class Snapshots(PageTest):
         browser.wait_text("Deleted the snapshot box/snapshot-1, which freed")
         browser.wait_text("No snapshots yet")
 
-    def test_a_resize_takes_no_snapshot_from_before_the_shutdown(self) -> None:
-        browser = self.browser
-        self.open_box(metadata={"sf-apply": "course"})
-        browser.pick("Resize")
-        browser.wait_text("belongs to the lab file course")
-        browser.click("Choose the size")
-        browser.fill("memory", "0.125G")
-        browser.click("Continue")
-        browser.wait_texts("[aria-current=step]", ["Shut down"])
-        self.take_snapshot()
-        browser.pick("Power off")
-        browser.click("Power off", "dialog button")
-        browser.click("Take a snapshot", ".resize button")
-        browser.click("Take it")
-        browser.click("Resize", ".resize button")
-        browser.wait_text("Resize box from snapshot-2?")
-        self.assertEqual(128, self.submit_for_instance("Resize")["memory"])
-
 
 @slow
 class Views(PageTest):

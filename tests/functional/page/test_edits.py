@@ -52,7 +52,7 @@ class Edits(JobTest):
 
     def test_a_port_is_not_published_over_one_with_sources(self) -> None:
         browser, box = self.browser, self.make_box(network=[{"network_uuid": "default"}])
-        self.client.call("POST", f"/instances/{box['uuid']}/restricted-ports", {"port": 80, "from": [SOURCE]})
+        self.client.call("POST", f"/instances/{box['uuid']}/ports", {"port": 80, "from": [SOURCE]})
         self.be_user("instances", box["uuid"], "network")
         browser.click("Publish a port")
         browser.fill("port", "80")
@@ -76,6 +76,33 @@ class Edits(JobTest):
         self.finish("Save")
         self.assertEqual([{"cpus": 8, "memory": 1024, "disk": 30}, {"cpus": 8, "memory": 4096, "networks": 1}],
                          [self.limits_of(ann), self.limits_of(bob)])
+
+    def test_nested_virtualization_for_several_that_differ_changes_only_after_a_click(self) -> None:
+        browser, both = self.browser, (self.client, self.new_namespace())
+        self.be_admin("namespaces")
+        for clicks, allowed in ((0, [True, False]), (1, [True, True]), (2, [False, False])):
+            for client, before in zip(both, (True, False)):
+                self.set_limits(client, nested_virtualization=before)
+            browser.reload()
+            self.select(*(client.namespace for client in both))
+            browser.click("Set quota", ".chosen button")
+            for _ in range(clicks):
+                browser.click("Allow nested virtualization", "dialog label")
+            self.finish("Save")
+            views = [self.admin.call("GET", f"/auth/namespaces/{client.namespace}") for client in both]
+            self.assertEqual(allowed, [view["nested_virtualization"] for view in views])
+
+    def test_the_default_quota_counts_as_a_limit_and_outlasts_a_grant(self) -> None:
+        browser, tenant = self.browser, self.new_namespace(has_default_quota=True)
+        self.be_admin("namespaces", tenant.namespace)
+        browser.click("Set quota")
+        browser.click("Allow nested virtualization", "dialog label")
+        self.finish("Save")
+        browser.wait_text("Nested virtualization")
+        messages = [event["message"] for event in tenant.call("GET", "/events")]
+        self.assertEqual(["limits set: nested_virtualization=true"], [one for one in messages if "limits" in one])
+        self.assertIn("half of the cluster", browser.text())
+        self.assertNotRegex(browser.text(), "No limits|without a limit")
 
     def test_a_quota_that_is_typed_back_after_a_partial_failure_is_not_called_unchanged(self) -> None:
         browser, ann, bob = self.browser, self.client, self.new_namespace()

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page takes what a newcomer gives it, and refuses in the form what cannot work."""
 
+import time
+
 from support import disk_images
 from support.case import NodeTest
 from support.cluster import SYSTEM_KEY, Node
@@ -38,6 +40,7 @@ TABLES = {
     "Nimi;Osoite\nEva;eb@example.org\nNimi;Osoite\nFinn;fd@example.org\n;2 students": (["Osoite"], None, "eb, fd"),
     "Name;Room\nEva;1\nPage 1 of 2\nNAME;ROOM\nFinn;2": (["Name"], None, "eva, finn"),
     "Course 7\nName;Desk\nEva;1\nCourse 8\nName;Desk\nFinn;2": (["Name"], None, "eva, finn"),
+    "17\tEva\tBerg\t7a": (["Eva", "Berg"], None, "eva-berg"),
     "Sum;Wei\nTotal;Eva\nSummer;17": (["Sum", "Wei"], "a person", "sum-wei, total-eva, summer-17"),
 }
 TICKED_NAMES = "[...document.querySelectorAll('.people span input:enabled')].map((one) => one.value)"
@@ -91,6 +94,11 @@ class Forms(InBrowser, NodeTest):
         self.assertEqual("24", browser.value("every"))
         self.assertEqual((86400, 3), save("box gets a snapshot every 1 day, keeping 3", keep="3"))
         browser.wait("[...document.querySelectorAll('dd')].some((one) => one.textContent.endsWith('keeping 3'))")
+        browser.click("Schedule")
+        offset = time.strftime("%z")
+        at = f"02:30{offset[:3]}:{offset[3:]}"
+        self.assertEqual((86400, 3), save(f"box gets a snapshot every 1 day at {at}, keeping 3", at="2:30"))
+        browser.wait(f"[...document.querySelectorAll('dd')].some((one) => one.textContent.includes('{at}'))")
         browser.click("Schedule")
         self.assertIsNone(save("box gets no more scheduled snapshots", every=""))
 
@@ -181,7 +189,7 @@ class Forms(InBrowser, NodeTest):
         }})""")
         self.assertEqual(sizes, dict(zip(sizes, self.browser.wait("window.sizes"))))
 
-    def test_a_restore_an_undo_and_the_warning_before_a_rebuild(self) -> None:
+    def test_a_restore_an_undo_a_rebuild_without_space_and_a_deletion(self) -> None:
         browser, client = self.browser, self.new_namespace()
 
         def successor_of(old):
@@ -218,12 +226,22 @@ class Forms(InBrowser, NodeTest):
         size = self.admin.call("GET", f"/nodes/{self.node.name}")["limit"]["disk_gb"] * 2 // 3
         client.call("POST", "/instances/box/restore", {"snapshot": "before", "disk_size": size})
         box = successor_of(box)
-        self.addCleanup(client.delete, box["uuid"])
+        self.addCleanup(client.call, "DELETE", "/instances", {"confirm": True, "purge": True})
         browser.pick("Rebuild")
         browser.wait_text("To keep the data, take a snapshot")
-        self.assertIn("not enough capacity for both", " ".join(browser.texts("dialog .problem")))
+        self.assertIn("for both", " ".join(browser.texts("dialog .problem")))
         self.look_on_both("rebuild")
+        browser.click("Rebuild", "dialog button")
+        browser.wait("document.querySelector('dialog .error').textContent.includes('for both')")
         self.assertEqual("created", client.show(box["uuid"])["state"])
+        browser.click("", "dialog input[name=purge]")
+        browser.click("Rebuild", "dialog button")
+        box = successor_of(box)
+
+        browser.pick("Delete")
+        browser.wait_text("you can bring them back")
+        browser.click("Delete", "dialog button")
+        browser.wait_texts(".view .notice button", ["Bring back"])
 
     def test_a_group_fits_its_quota_and_has_a_health_check(self) -> None:
         browser = self.browser

@@ -12,10 +12,11 @@ import tempfile
 
 from access.test_tls import Authority
 from support.case import guest
-from support.cluster import SF, cluster
+from support.cluster import SF, cluster, gate
 from support.in_browser import InBrowser
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 FILES = "/srv/get-sf-files"
 WRONG_KEY = 90  # This is an exit status of curl.
 ELF_MACHINES = {62: "amd64", 183: "arm64"}

@@ -9,7 +9,7 @@ import time
 import uuid
 
 from support.case import guest
-from support.cluster import SYSTEM_KEY, slow, wait_for
+from support.cluster import SYSTEM_KEY, core, slow, wait_for
 from support.debian_case import BOOT_SECONDS
 from support.in_browser import TERMINAL_ROWS, InBrowser
 from support.sf_program import SfTest
@@ -46,6 +46,7 @@ class Invited(InBrowser, SfTest):
 
     # ---- the link ------------------------------------------------------------------------------------------------
 
+    @core
     def test_the_link_logs_in_for_ten_hours_and_its_key_is_kept_nowhere(self):
         browser, student = self.browser, self.new_namespace()
         link = self.invite(student, "--link", "--keyname", "link")
@@ -97,12 +98,15 @@ class Invited(InBrowser, SfTest):
         instance = student.create("web1", self.empty, network=[{"network_uuid": network}], metadata={"a": "b"})["uuid"]
         student.wait(instance, "created")
         group = student.call("POST", "/groups", {"name": "herd", "keep": 0, "instance": {"image": self.empty}})["uuid"]
+        self.create(student, "gone")
+        student.call("DELETE", "/instances/gone")
         self.follow(self.invite(student, "--link", "--read-only"))
         views = {("instances",): "web1", ("instances", instance): "Memory",
                  ("instances", instance, "network"): "Published ports",
                  ("instances", instance, "snapshots"): "a copy of all", ("instances", instance, "files"): "No access",
                  ("instances", instance, "metadata"): "Value", ("groups",): "herd", ("groups", group): "Members",
                  ("networks",): "lan", ("networks", network): "DNS records", ("images",): "empty.qcow2",
+                 ("deleted",): "gone",
                  ("namespaces",): "No limits are set", ("namespaces", student.namespace): "Rights"}
         for path, text in views.items():
             with self.subTest(path):

@@ -15,11 +15,19 @@ RUNS = 5
 AFTER_PAINT = """window.times = [];
   window.timeFrom = (start) => requestAnimationFrame(() => setTimeout(() => times.push(performance.now() - start)));"""
 FIRST_PAINT = AFTER_PAINT + """new MutationObserver((_, observer) => {
-  if (!document.querySelector(".list tbody tr")) return;
+  if (!document.querySelector(".view tbody tr")) return;
   observer.disconnect();
   timeFrom(0);
 }).observe(document, {subtree: true, childList: true});"""
 KEYSTROKE = AFTER_PAINT + "addEventListener('input', () => timeFrom(performance.now()), true);"
+SEARCH = """{
+  let start = null;
+  addEventListener("change", () => { start = performance.now(); }, true);
+  new MutationObserver(() => {
+    if (start) timeFrom(start);
+    start = null;
+  }).observe(document.querySelector(".events > div"), {subtree: true, childList: true});
+}"""
 # A refresh keeps the page busy from the moment that the response is parsed.
 REFRESH = AFTER_PAINT + """{
   const parse = Response.prototype.json;
@@ -53,7 +61,7 @@ class LargeLists(InBrowser, NodeTest):
         for one in seconds:
             report(name, one, aim)
 
-    def time_list(self, name: str, typed: str) -> None:
+    def time_first_paint(self, name: str) -> None:
         browser, paints = self.browser, []
         script = browser.call("Page.addScriptToEvaluateOnNewDocument", source=FIRST_PAINT)
         for _ in range(RUNS):
@@ -62,6 +70,10 @@ class LargeLists(InBrowser, NodeTest):
         browser.call("Page.removeScriptToEvaluateOnNewDocument", **script)
         browser.js(f"times = {paints}")
         self.report_times(f"page, {name}: first paint", 1, RUNS)
+
+    def time_list(self, name: str, typed: str) -> None:
+        browser = self.browser
+        self.time_first_paint(name)
         browser.fill("filter", "")
         browser.js(KEYSTROKE)
         for count, character in enumerate(typed, 1):
@@ -98,6 +110,26 @@ class LargeLists(InBrowser, NodeTest):
         browser.wait("!document.querySelector('[aria-label=\"Select vm-5\"]')")
         self.assertEqual(["Select vm-12", True],
                          browser.js("[document.activeElement.ariaLabel, document.activeElement.checked]"))
+
+    def test_100000_events(self) -> None:
+        browser, name = self.browser, self.new_namespace().namespace
+        Crowd(self.node).sql(
+            "INSERT INTO events (position, object_type, object, timestamp, type, node, message, extra, namespace,"
+            " namespace_born, name, actor) SELECT -1, 'namespace', name, UNIX_TIMESTAMP() - 100000 + seq, 'audit',"
+            " 'lists', CONCAT('event ', seq), '{}', name, born, name,"
+            " JSON_OBJECT('namespace', name, 'key', IF(seq = 1, 'ann', 'bob'), 'address', '192.0.2.1')"
+            f" FROM seq_1_to_100000, namespaces WHERE name = '{name}' ORDER BY seq")
+        self.log_in(name, "secret")
+        browser.click("Events")
+        self.time_first_paint("100,000 events")
+        # Only the oldest event is ann's, so the node reads them all.
+        browser.js(AFTER_PAINT + SEARCH)
+        for count, (key, rows) in enumerate([("ann", 1), ("bob", 50)] * RUNS, 1):
+            browser.fill("by", key)
+            browser.press("Enter")
+            browser.wait(f"times.length === {count} && document.querySelectorAll('tbody tr').length === {rows}")
+        browser.js("times = times.filter((_, index) => index % 2 === 0)")
+        self.report_times("page, 100,000 events: a search for the oldest", 1, RUNS)
 
     def test_200_students_take_no_request_each(self) -> None:
         teacher = self.new_namespace()

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the page shows follows from its own state, too: chosen sizes, passwords and bookmarks."""
+"""What the page shows follows from its own state, too: open dialogs, passwords and bookmarks."""
 
 from support import disk_images
 from support.case import guest
 from support.cluster import BOOT, slow, wait_for
 from support.page_case import JobTest
 
-STEP = "[aria-current=step]"
 PASSWORD = "[aria-label='Copy the password']"
 
 
@@ -26,46 +25,19 @@ class OwnState(JobTest):
         self.browser.wait_text(new["uuid"])
         return new
 
-    def test_a_resize_goes_through_all_its_steps(self) -> None:
-        browser = self.browser
-        self.make_box(disk=[{"size": 2}])
-        self.be_user()
-        browser.pick("Power off", row="box")
-        self.finish("Power off")
-        browser.wait_texts(".list .badge", ["Off"])
-        browser.pick("Resize", row="box")
-        browser.click("Choose the size")
-        browser.fill("memory", "128M")
-        self.finish("Continue")
-        browser.wait_texts(STEP, ["Take a snapshot"], 10)
-        browser.click("Disks")
-        browser.pick("Resize")
-        browser.wait_text("New size: 1 CPU, 128 MiB of memory")
-        self.look_on_both("resize")
-        browser.click("Take a snapshot", ".resize button")
-        self.finish("Take it")
-        browser.click("Resize", ".resize button")
+    def test_a_restore_says_that_the_guest_has_run_while_its_dialog_was_open(self) -> None:
+        browser, box = self.browser, self.make_box()
+        self.client.call("POST", "/instances/box/poweroff")
+        self.be_user("instances", box["uuid"])
+        self.take_snapshot()
+        browser.click("Restore")
         browser.wait_text("The guest has not run since then")
-        for request in ("poweron", "poweroff"):  # Somebody else does this while the dialog is open.
+        for request in ("poweron", "poweroff"):  # Somebody else does this.
             self.client.call("POST", f"/instances/box/{request}")
-        self.submit("Resize")
+        self.submit("Restore")
         browser.wait_text("The guest was started meanwhile")
-        self.assertEqual(128, self.replace("Resize")["memory"])
-
-    def test_a_new_size_is_checked_before_the_shutdown(self) -> None:
-        browser, box = self.browser, self.make_box(disk=[{"size": 2}])
-        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 2, "disk": 4})
-        self.be_user("instances", box["uuid"], "resize")
-        browser.click("Choose the size")
-        for name, wrong, words, right in (("cpus", "3", "2 CPUs more needed, 1 CPU left", "2"),
-                                          ("disk_size", "1G", "cannot shrink", "2G"),
-                                          ("disk_size", "5G", "3 GB of disk more needed, 2 GB of disk left", "3G")):
-            browser.fill(name, wrong)
-            self.submit("Continue")
-            self.assertIn(words, browser.error_at(name))
-            browser.fill(name, right)
-        self.finish("Continue")
-        browser.wait_texts(STEP, ["Shut down"])
+        self.assertEqual(box["uuid"], self.client.show("box")["uuid"])
+        self.replace("Restore")
 
     def test_a_restore_takes_the_size_that_is_shown(self) -> None:
         browser = self.browser

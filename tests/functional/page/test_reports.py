@@ -109,6 +109,7 @@ class Reports(JobTest):
                 self.submit("Create")
                 browser.wait_text(words)
         self.finish("Create")
+        self.assertTrue(self.client.call("GET", "/networks/lab")["provide_dns"])
         with self.proxy.refusing("GET /networks", 404):
             browser.wait_text("(HTTP 404). Retrying.")
         browser.wait_texts("#banner p", [])

@@ -4,6 +4,7 @@ behind one address with HTTPS, as behind a load balancer."""
 
 import json
 import re
+import time
 import urllib.parse
 from subprocess import PIPE, Popen
 
@@ -15,6 +16,7 @@ from support.page_proxy import PageProxy
 from support.sso_case import SsoTest, account_of
 
 BUTTON = "Log in with single sign-on"
+STILL_LOGGED_IN = "You are still logged in at the provider"
 STORED = "JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie, location.href, history.state])"
 
 
@@ -84,12 +86,38 @@ class SsoPage(InBrowser, SsoTest):
         self.look_on_both("sso-choice")
         browser.click(shared)
         browser.wait_texts(".who span", [f"{shared} (read-only)"])
-        # The next user of this browser must not get in with her session at the provider.
-        self.assertEqual([], [url for url in browser.requests if "prompt=" in url])
+
+    def test_after_a_logout_only_a_fresh_login_needs_no_click(self) -> None:
+        browser, space, question = self.browser, self.invite(self.ann), f"You would log in as {self.ann}"
+        self.log_in_as(self.ann)
         browser.click("Log out")
-        self.log_in_as(bob)
-        browser.wait_texts(".who span", [shared])
-        self.assertEqual(1, len([url for url in browser.requests if "prompt=login" in url]))
+        self.assertEqual([], [url for url in browser.requests if "prompt=" in url or "max_age=" in url])
+        # This provider ignores both parameters, and sends no auth_time.
+        browser.click(BUTTON)
+        wait_for(lambda: question in browser.text() or browser.texts(".who span") == [space], 10, "she is back")
+        self.assertIn(question, browser.text())
+        self.assertEqual(1, len([url for url in browser.requests if "prompt=login&max_age=0" in url]))
+        self.assert_keeps_no("token")
+        self.look_on_both("sso-question")
+        browser.click("That is not me")
+        browser.wait_text(f"{self.ann} is still logged in at the provider")
+
+        now = int(time.time())
+        self.provider.id_claims = {"iat": now, "auth_time": now - 600}
+        self.view("sso", "cli")
+        browser.wait_text("Log in to get a token")
+        browser.click(BUTTON)
+        browser.wait_text(question)
+        self.view("instances")
+        browser.wait_text("Or with a key")
+        browser.click(BUTTON)
+        browser.click("Continue")
+        browser.click("Log out")
+        browser.wait_text(STILL_LOGGED_IN)
+
+        self.provider.id_claims = {"iat": now, "auth_time": now}
+        browser.click(BUTTON)
+        browser.wait_texts(".who span", [space])
 
     def test_a_refusal_is_shown_and_a_reply_to_another_login_is_not_redeemed(self) -> None:
         browser = self.browser
@@ -109,7 +137,7 @@ class SsoPage(InBrowser, SsoTest):
         self.provider.responses.clear()
         self.provider.id_claims = self.provider.user_claims = {"email_verified": False}
         self.log_in_as(self.ann)
-        browser.wait_text("sf sso set --email-claim")
+        browser.wait_text("docs/people.md#providers")
 
     def test_the_token_for_sf_needs_a_click_and_is_kept_nowhere(self) -> None:
         browser, space = self.browser, self.invite(self.ann)
@@ -250,6 +278,13 @@ class SsoPage(InBrowser, SsoTest):
             browser.click("Continue")
 
         self.log_in_and_use_sf(use_form, lambda: browser.click("Continue"))
+        # It has no end_session_endpoint by default.
+        self.view("instances")
+        browser.click("Log out")
+        browser.wait_text(STILL_LOGGED_IN)
+        browser.click(BUTTON)
+        browser.wait("document.querySelector('input[type=password]') && location.pathname === '/login.html'")
+        browser.complaints.clear()
 
     def test_a_login_at_oidc_provider(self) -> None:
         browser = self.browser
@@ -262,3 +297,21 @@ class SsoPage(InBrowser, SsoTest):
             browser.click("Continue")
 
         self.log_in_and_use_sf(use_form)
+        self.view("instances")
+        browser.click("Log out")
+        browser.click("Yes, sign me out")
+        browser.wait_text("Sign-out Success")
+        # Her session there has ended, so the provider shows its form even if the page does not ask for it.
+        self.open_page()
+        browser.js("localStorage.clear()")
+        browser.click(BUTTON)
+        use_form()
+        # If she keeps that session, the next login needs her password, and then no further click.
+        browser.click("Log out")
+        browser.click("No, stay signed in")
+        browser.wait_text("Sign-out Success")
+        self.open_page()
+        browser.click(BUTTON)
+        use_form()
+        browser.wait_text("Log out")
+        browser.complaints.clear()

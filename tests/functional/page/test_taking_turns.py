@@ -5,10 +5,11 @@ import os
 
 from support.case import NodeTest
 from support.client import Client
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, gate, wait_for
 from support.in_browser import InBrowser
 from support.stop_times import QuickNode, make_overdue
 
+pytestmark = gate
 STUDENTS = ("ann", "bob")
 
 
@@ -68,7 +69,7 @@ class TakingTurns(InBrowser, NodeTest):
         self.act_on_lesson("Start")
         browser.wait_text("Start: 2 failed")
         browser.wait_text("not enough capacity on node turns")
-        browser.wait_text("a move by snapshot would not help")
+        browser.wait_text("a move would not help")
         browser.click("Close")
 
         self.change_user(morning[0])

@@ -7,7 +7,7 @@ import uuid
 
 from support.case import NodeTest, guest, user_data
 from support.client import SSH_KEY
-from support.cluster import BOOT, GUESTS, LOGS, SYSTEM_KEY, cluster, slow, wait_for
+from support.cluster import BOOT, GUESTS, LOGS, SYSTEM_KEY, core, gate, slow, wait_for
 from support.image_server import Held
 from support.in_browser import InBrowser
 from support.three_nodes import ThreeNodes
@@ -33,6 +33,7 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- login -----------------------------------------------------------------------------------
 
+    @gate
     def test_a_wrong_key_is_refused_in_words_and_the_right_one_is_kept_nowhere(self):
         browser = self.browser
         browser.fill("namespace", self.client.namespace)
@@ -73,6 +74,7 @@ class Dashboard(InBrowser, NodeTest):
         self.browser.wait_text("Notice: h0, h1: it is overloaded")
         self.browser.wait_text("All else is well")
 
+    @gate
     def test_a_token_that_has_ended_leads_to_the_form_and_then_back(self):
         browser, keys = self.browser, f"/auth/namespaces/{self.client.namespace}/keys"
         self.admin.call("POST", keys, {"key_name": "page", "key": "first"})
@@ -87,6 +89,7 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- objects ---------------------------------------------------------------------------------
 
+    @core
     def test_a_group_from_the_form_to_its_end(self):
         browser = self.browser
         self.with_network("herd")
@@ -170,6 +173,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Save")
         browser.wait_text("203.0.113.0/24")
         browser.click("Close port 443")
+        browser.click("Close", "dialog button")
         browser.wait_text("Closed port 443")
         browser.click("Publish a port")
         browser.fill("port", "443")
@@ -182,6 +186,17 @@ class Dashboard(InBrowser, NodeTest):
         browser.choose("protocol", "UDP")
         browser.click("Publish")
         browser.wait_text(f"{gateway}:53/udp")
+        browser.click("Publish a port")
+        browser.fill("port", "60000")
+        browser.fill("last_port", "61000")
+        browser.click("Publish")
+        browser.click("Sources of port 60000-61000")
+        browser.fill("from", "192.0.2.0/24")
+        browser.click("Save")
+        browser.wait_text("192.0.2.0/24")
+        browser.click("Close port 60000-61000")
+        browser.click("Close", "dialog button")
+        browser.wait_text("Closed port 60000-61000")
         browser.click("Add floating address")
         browser.click("Add", "dialog button")
         browser.wait_text("for example 22,443, or all")
@@ -196,6 +211,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Save")
         browser.wait_text("all ports from anybody")
         browser.click("Remove floating address")
+        browser.click("Remove", "dialog button")
         browser.click("Overview")
         browser.pick("Delete later")
         browser.fill("hours", "0.5")
@@ -220,6 +236,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Resume")
         browser.wait_texts(".title .badge", ["Running"])
 
+    @gate
     def test_a_file_becomes_an_instance_that_one_can_log_in_to_watch_and_copy(self):
         browser = self.browser
         self.with_network("front")
@@ -294,6 +311,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Create instance")
         self.assertEqual(key, browser.wait("document.querySelector('[name=ssh_key]')?.value"))
 
+    @gate
     def test_what_is_refused_is_said_in_the_form_which_keeps_what_was_typed(self):
         browser = self.browser
         self.be_user()
@@ -312,6 +330,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Delete", "dialog button")
         browser.wait_text("No networks yet")
 
+    @gate
     def test_a_network_in_use_says_for_whom_its_deletion_waits_and_is_kept(self):
         browser = self.browser
         network = self.with_network("front")
@@ -373,6 +392,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait("!document.body.innerText.includes('only from')")
         self.assertEqual([{"port": 443, "to": 8443}], self.client.call("GET", "/groups/web")["published"])
 
+    @gate
     def test_an_unfinished_upload_is_listed_and_deleted(self):
         browser = self.browser
         upload = self.client.call("POST", "/upload")["uuid"]
@@ -384,6 +404,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text(f"Deleted upload {upload}")
         self.assertEqual([], self.client.call("GET", "/upload"))
 
+    @gate
     def test_dns_records_of_a_network(self):
         browser = self.browser
         network = self.with_network("named", provide_dns=True)
@@ -401,6 +422,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Delete", "dialog button")
         browser.wait_text("Deleted DNS record db.internal")
 
+    @gate
     def test_an_artifact_is_fetched_and_events_are_chosen_by_kind(self):
         browser = self.browser
         held = self.enterContext(Held(guest("tiny")))
@@ -415,9 +437,10 @@ class Dashboard(InBrowser, NodeTest):
         browser.click(url, ".list a")
         browser.wait_text("SHA-256")
         browser.wait("!!document.querySelector('.events tbody tr')")
-        browser.choose("type", "cleanup")
+        browser.choose("event_type", "cleanup")
         browser.wait_text("No matching events.")
 
+    @gate
     def test_a_namespace_and_its_keys(self):
         browser = self.browser
         name = f"t-ui-{uuid.uuid4().hex[:6]}"
@@ -457,6 +480,7 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- text of other users ---------------------------------------------------------------------
 
+    @gate
     def test_what_strangers_write_is_text_and_runs_nothing(self):
         browser = self.browser
         network = self.with_network(EVIL)
@@ -496,6 +520,7 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- accessibility ---------------------------------------------------------------------------
 
+    @gate
     def test_everything_by_keyboard(self):
         browser = self.browser
         browser.type(self.client.namespace)  # this field has the focus
@@ -591,6 +616,7 @@ class Dashboard(InBrowser, NodeTest):
                 browser.press("Escape")
 
 
+@gate
 class Outages(InBrowser, ThreeNodes):
     """What the page shows when nodes or the database are lost, and when they are back."""
 
@@ -608,26 +634,6 @@ class Outages(InBrowser, ThreeNodes):
         wait_for(lambda: text in self.row(node), seconds, f"{node.name} is said to be {text}",
                  self.browser.text)
 
-    @slow
-    def test_few_and_many_instances_can_be_read(self):
-        self.wait_well()
-        client = self.asked().client()
-        self.addCleanup(self.delete_all)
-        front = client.call("POST", "/networks", {"name": "front", "netblock": "10.0.0.0/22"})["uuid"]
-        missing = cluster().images.offer("/ui/no-disk", b"no disk")  # so that the many need no QEMU
-        self.log_in("system", SYSTEM_KEY)
-        for count in (0, 3, 500):
-            for name in ("web1", "web2", "db") if count == 3 else ():
-                client.wait(client.create(name, memory=1024, network=[{"network_uuid": front}])["uuid"], "created")
-            for number in range(3, count):
-                client.create(f"job-{number}", missing, memory=16)
-            for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
-                self.browser.screen(width, scheme=scheme)
-                for view, text in (("instances", f"{count or 'No'} instances"), ("cluster", "CPU load")):
-                    self.view(view)
-                    self.browser.wait_text(text)
-                    self.look(f"{count}-{view}", scheme, width)
-
     def test_the_cluster_as_gossip_sees_it(self):
         self.wait_well()
         self.log_in("system", SYSTEM_KEY)
@@ -636,8 +642,7 @@ class Outages(InBrowser, ThreeNodes):
         self.assertIn("Network node", self.row(self.node_named(holder)))
         last = self.nodes[2]
         self.browser.pick("Drain", row=last.name)
-        self.wait_row(last, "Drained")
-        self.browser.click(last.name, ".list a")
+        self.browser.click("Drain", "dialog button")
         self.browser.click("Undrain")
         self.browser.wait_texts(".title button", ["Drain"])
         last.kill()

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The real programs of the previous release beside today's: the rules of docs/upgrades.md."""
 
+import itertools
 import json
 import pathlib
+import random
 import subprocess
 
-from releases.test_released import PREVIOUS
+from model import marks
 from support import disk_images
-from support.cluster import ROOT, Node, cluster, slow, wait_for
+from support.cluster import PREVIOUS, ROOT, Node, cluster, slow, wait_for
 from support.sf_program import REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -20,11 +22,12 @@ RESTRICTED = {"port": 22, "from": [OFFICE]}
 class OldCluster(SfCommands, ThreeNodes):
     hosts = ("h1", "h2")
     options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": "16"}
-    programs = ROOT / "build" / PREVIOUS / "unpacked/usr/bin"
+    commit = PREVIOUS
 
     @classmethod
     def setUpClass(cls) -> None:
-        package = subprocess.check_output([ROOT / "tests/package/of", PREVIOUS], text=True).strip()
+        cls.programs = ROOT / "build" / cls.commit / "unpacked/usr/bin"
+        package = subprocess.check_output([ROOT / "tests/package/of", cls.commit], text=True).strip()
         subprocess.check_call(["dpkg-deb", "-x", package, cls.programs.parents[1]])
         super().setUpClass()
 
@@ -67,7 +70,8 @@ class PreviousRelease(OldCluster):
         lab = json.dumps({
             "name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}],
             "instances": [{**BLANK, "name": "box", "disk": [{"base": image}], "ports": [80, RESTRICTED],
-                           "network": [{"network_uuid": "front", "float": True, "from": [OFFICE]}]}],
+                           "network": [{"network_uuid": "front", "float": True, "open_ports": [443],
+                                        "from": [OFFICE]}]}],
             "groups": [{"name": "web", "instance": BLANK, "ports": [{**RESTRICTED, "port": 2222}]}]})
         self.old_sf("apply", "-", stdin=lab)
         self.assertEqual(0, self.node.tool("backup", "/srv/previous.backup").returncode)
@@ -84,9 +88,6 @@ class PreviousRelease(OldCluster):
         self.sf("group", "publish", "web", "8443", "--from", OFFICE, **both)
         self.old_sf("instance", "publish", "box", "444", "--from", OFFICE)
         self.sf("instance", "unpublish", "box", "22", **both)
-        for words in (("instance", "publish", "box", "53/udp"), ("group", "publish", "web", "54/udp"),
-                      ("instance", "float", "box", "--ports", "53/udp")):
-            self.assertIn("must wait for the upgrade", self.fails(REFUSED, *words, **both))
         sources = {80: [], **dict.fromkeys((443, 444, 2222, 8443), [OFFICE])}
         self.expect_sources(sources)
 
@@ -100,13 +101,13 @@ class PreviousRelease(OldCluster):
         self.expect_sources({80: [], 22: [OFFICE], 2222: [OFFICE]})
 
         # CheckAllUpgraded() writes this row.
-        self.bed.sql(self.database, "INSERT IGNORE INTO schema_version VALUES (26, 0)")
+        self.bed.sql(self.database, "INSERT IGNORE INTO schema_version VALUES (27, 0)")
         for node in self.nodes:
             node.stop()
             node.program = old_node
         other.start(wait=False)
         self.assertEqual(1, other.ended())
-        self.assertIn("schema version 26 is too new", other.tail())
+        self.assertIn("schema version 27 is too new", other.tail())
         done = self.node.tool("restore", "--replace", "/srv/previous.backup")
         self.assertEqual(0, done.returncode, done)
         for node in self.nodes:
@@ -115,8 +116,52 @@ class PreviousRelease(OldCluster):
 
 
 @slow
+class UndosDuringAnUpgrade(OldCluster):
+    prefix, port = "undos", 18470
+
+    def mark(self, name: str) -> bytes:
+        box = self.client.wait(name, "created")
+        self.client.call("POST", f"/instances/{name}/poweroff")
+        mark = marks.new_mark(random)
+        marks.write_mark(self.node_named(box["node"]), box["uuid"], mark)
+        return mark
+
+    def post(self, via: Node, name: str, verb: str) -> bytes | None:
+        """Returns the mark of the successor."""
+        uuid = via.client().call("POST", f"/instances/{name}/{verb}")["uuid"]
+        return marks.mark_on_disk(self.node_named(self.client.wait(uuid, "created")["node"]), uuid)
+
+    def test_none_is_lost_whichever_release_has_the_disks_or_the_request(self) -> None:
+        old, new = self.nodes
+        self.client = old.client()
+        before = {}
+        for node in self.nodes:
+            self.client.create(node.name, placed_on=node.name)
+            before[node.name] = self.mark(node.name)
+            self.post(old, node.name, "rebuild")
+        self.restart_as(new, TODAY)
+
+        for name, via in itertools.product(before, self.nodes):
+            present = self.mark(name)
+            self.assertEqual(before[name], self.post(via, name, "undo"), (name, via.name))
+            before[name] = self.mark(name)
+            self.assertEqual(present, self.post(via, name, "undo"), (name, via.name))
+            before[name] = self.mark(name)
+            self.post(via, name, "rebuild")
+
+        self.restart_as(old, TODAY)
+        for name, mark in before.items():
+            self.assertEqual(mark, self.post(new, name, "undo"), name)
+        listed = {one["uuid"] for one in self.client.call("GET", "/kept-disks")}
+        wait_for(lambda: old.kept() | new.kept() == listed and not old.set_aside() and not new.set_aside(), 30,
+                 "the nodes have exactly the listed disks", lambda: f"{listed} {old.kept()} {new.kept()}")
+
+
+@slow
 class WhatIsKept(OldCluster):
-    prefix, port = "kept", 18450
+    """Release 0.6.0 had other defaults. It is upgraded with all daemons stopped."""
+
+    prefix, port, commit = "kept", 18450, "b8dc2f5a"
 
     def add_versions(self, name: str) -> list[str]:
         def add(mark: str) -> str:
@@ -133,15 +178,15 @@ class WhatIsKept(OldCluster):
         shared, private = self.add_versions("shared"), self.add_versions("private")
         self.client.call("POST", "/artifacts/shared/share")
 
-        # A job need not wait for the other node. Sharing must, because that node would show all versions.
-        self.restart_as(self.node, TODAY)
-        self.client.insist("POST", "/instances", {**BLANK, "name": "job", "network": [{"network_uuid": "sf-jobs"}]})
-        seen = wait_for(lambda: other.client().request("GET", "/networks/sf-jobs").json.get("reachable"), 20,
-                        "the old node knows the network")
-        self.assertEqual(["internet"], seen)
-        self.assertIn(other.name, self.client.refused(409, "POST", "/artifacts/private/share"))
-
+        for node in self.nodes:
+            node.stop()
+        self.node.program = TODAY
+        self.node.start()
+        other.start(wait=False)
+        self.assertEqual(1, other.ended())
+        self.assertIn("schema version 26 is too new", other.tail())
         self.restart_as(other, TODAY)
+
         self.client.call("POST", "/artifacts/private/share")
         team = self.node.client("team", "secret")
         self.assertEqual([200, 200, 404, 200],

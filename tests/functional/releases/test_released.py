@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the previous release offered is still there, and what every release stored still opens.
 
-Each file in released/ was recorded from a build of the commit in its name:
+Each JSON file in released/ was recorded from a build of the commit in its name:
 
     SF_RECORD=COMMIT SF_BUILD=ITS_BUILD pytest -k routes tests/functional/releases/test_released.py
 
@@ -16,15 +16,21 @@ import subprocess
 import unittest
 
 from support import disk_images
-from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
+from support.cluster import PREVIOUS, SF, SYSTEM_KEY, Node, cluster, wait_for
 
 RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
 FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
-PREVIOUS = "b8dc2f5a"
-# The breaks of docs/changelog.md: one field, and the schemas that no route used.
-REMOVED = ("POST /instances/{ref}/poweroff: soft", "DiskSpec:", "GroupRequest:", "InstanceRequest:", "InterfaceSpec:",
-           "MemberRequest:", "NetworkRequest:", "ShortName:", "Video:")
+# The breaks of docs/changelog.md. Each is the beginning of "NAME: WORD".
+REMOVED = (*(f"POST /{owner}/{{ref}}/{alias}-ports:" for owner in ("instances", "groups")
+             for alias in ("public", "restricted")),
+           *(f"{name}: {field}" for name in ("POST /auth", "Session") for field in ("idempotency_key", "reasons")),
+           "sf artifact", "sf blob", "sf label", "sf instance vdiconsole:",
+           *(f"sf node {verb}:" for verb in ("locks", "processes", "resources", "cpuhogs")),
+           *(f"sf instance snapshot: {flag}" for flag in ("-l", "--label", "-d", "--device", "--thin", "--name",
+                                                          "--delete-snapshot-after-label")),
+           *(f"sf instance rebuild: {flag}" for flag in ("--snapshot", "--disk-size", "-p", "--placement")),
+           "sf instance snapshots: --named", "sf instance restore: --snapshot")
 NAMED = r"#/components/schemas/(\w+)"
 VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns", "/instances/kept/ports", "/networks/apart",
          "/auth/namespaces/timed", "/instances/timed%2Ftimed")
@@ -47,7 +53,7 @@ def fields_in(part, above=""):
 def words_in(help_text):
     """Returns the flags and the subcommands in a help text."""
     flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text.replace(", -", ",-"))
-    headings = "Subcommands|Commands|Internal|Daily|Objects|Settings|Power|Network|More|How images are stored"
+    headings = "Subcommands|Commands|Internal|Daily|Objects|Settings|Power|Network|More"
     commands = "".join(re.findall(rf"(?m)^(?:{headings}):\n((?:.+\n)+)", help_text))
     return ",".join(flags).split(","), re.findall(r"(?m)^  ([a-z][-\w]*)", commands)
 
@@ -101,6 +107,15 @@ def current_members(node):
                   if member["state"] in ("ready", "starting", "off"))
 
 
+def assert_has(case, then, now, where=""):
+    """Later releases may add fields."""
+    if isinstance(then, (dict, list)) and then:
+        for key in then if isinstance(then, dict) else range(len(then)):
+            assert_has(case, then[key], now[key], f"{where} {key}")
+    else:
+        case.assertEqual(then, now, where)
+
+
 class Released(unittest.TestCase):
     maxDiff = None
 
@@ -119,7 +134,7 @@ class Released(unittest.TestCase):
     def add_rules(self, client, instance):
         """Adds sources, isolation, a reach and a stop time. A release that misread one would open or run something."""
         client.call("POST", f"/instances/{instance}/ports", {"port": 80})
-        client.call("POST", f"/instances/{instance}/restricted-ports",
+        client.call("POST", f"/instances/{instance}/ports",
                     {"port": 22, "from": ["192.0.2.0/24", "198.51.100.7"]})
         nic, = client.call("GET", f"/instances/{instance}/interfaces")
         client.call("POST", f"/interfaces/{nic['uuid']}/float", {"ports": [443], "from": ["203.0.113.0/24"]})
@@ -154,14 +169,6 @@ class Released(unittest.TestCase):
         release["lab"] = {"file": lab, "members": current_members(node), "backup": (node.storage / "lab").read_text()}
         (RELEASED / f"{RECORD}.json").write_text(json.dumps(release, indent=1, sort_keys=True) + "\n")
 
-    def assert_has(self, then, now, where):
-        """Later releases may add fields."""
-        if isinstance(then, (dict, list)) and then:
-            for key in then if isinstance(then, dict) else range(len(then)):
-                self.assert_has(then[key], now[key], f"{where} {key}")
-        else:
-            self.assertEqual(then, now, where)
-
     def assert_keeps(self, node, release):
         for name, text in release["files"].items():
             (node.storage / name).parent.mkdir(parents=True, exist_ok=True)
@@ -178,7 +185,7 @@ class Released(unittest.TestCase):
             node.start({**source, "RAM_OVERCOMMIT_RATIO": None, **NO_LIBVIRT})
             # The details of a namespace are not cached.
             then = {path: view for path, view in release["views"].items() if not (source and "/namespaces/" in path)}
-            self.assert_has(then, {path: node.client().call("GET", path) for path in then}, source)
+            assert_has(self, then, {path: node.client().call("GET", path) for path in then}, source)
             node.kill()
         node.start({"RAM_OVERCOMMIT_RATIO": None})
         wait_for(lambda: node.figure("image_cache_images") == 1, 10, "the cached image is known")
@@ -201,14 +208,14 @@ class Released(unittest.TestCase):
         if RECORD:
             self.record()
             return
-        for path in sorted(RELEASED.iterdir()):
+        for path in sorted(RELEASED.glob("*.json")):
             release = json.loads(path.read_text())
             self.assertEqual(path.stem == PREVIOUS, "surface" in release, path)
             self.assert_keeps(self.node(path.stem), release)
 
     def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
         """A member has the digest of its group's request, so one new default in a request would replace them all."""
-        for commit in ("11500d1", "6629ef9", "57e6b11d", PREVIOUS):
+        for commit in ("11500d1", "6629ef9", "57e6b11d", "b8dc2f5a", PREVIOUS):
             with self.subTest(commit):
                 lab = json.loads((RELEASED / f"{commit}.json").read_text())["lab"]
                 self.assert_unchanged(self.node(f"lab_{commit}"), lab)

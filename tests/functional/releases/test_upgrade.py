@@ -186,7 +186,7 @@ class Upgrade(TwoReleases):
             self.follow(ONCE, self.nodes[0])
             for words in EACH:
                 self.follow(words, self.nodes[0])
-            self.assertEqual((24, steps + 2), (self.version(), self.steps()))
+            self.assertEqual((26, steps + 2), (self.version(), self.steps()))
             self.assert_served()
             self.restart(self.nodes[1], NOW)  # the old release also starts on the new schema
             self.wait_well()
@@ -216,14 +216,14 @@ class Upgrade(TwoReleases):
         self.assert_all_work()
 
         # The next release has stored something that this one would misread.
-        self.bed.sql(self.database, "INSERT INTO schema_version VALUES (27, 0); SELECT 1")
-        self.addCleanup(self.bed.sql, self.database, "DELETE FROM schema_version WHERE version = 27; SELECT 1")
+        self.bed.sql(self.database, "INSERT INTO schema_version VALUES (28, 0); SELECT 1")
+        self.addCleanup(self.bed.sql, self.database, "DELETE FROM schema_version WHERE version = 28; SELECT 1")
         last = self.nodes[2]
         last.stop()
         last.program = NOW
         last.start(wait=False)
         self.assertEqual(1, last.ended())
-        self.assertIn("schema version 27 is too new", last.tail())
+        self.assertIn("schema version 28 is too new", last.tail())
         self.assertIn("upgrade this sf-node", last.tail())
         last.program = NEXT
 

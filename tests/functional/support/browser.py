@@ -259,6 +259,14 @@ class Browser:
           return true;
         }})()""")
 
+    def set_date(self, name, day):
+        """Sets or clears the date field `name`. What one would type there depends on the browser's language."""
+        self.js(f"""(() => {{
+          const one = document.querySelector('[name="{name}"]');
+          one.value = "{day or ''}";
+          one.dispatchEvent(new Event("change", {{bubbles: true}}));
+        }})()""")
+
     def give(self, name, *paths):
         """Chooses files in the file field `name`."""
         root = self.call("DOM.getDocument")["root"]["nodeId"]

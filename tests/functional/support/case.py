@@ -35,11 +35,13 @@ class NodeTest(unittest.TestCase):
         return cls.cluster.victim if cls.on_victim else cls.cluster.node
 
     @classmethod
-    def new_namespace(cls):
-        """A client in a new namespace."""
+    def new_namespace(cls, has_default_quota=False):
+        """A client in a new namespace. The default quota would depend on the free space of this machine."""
         name = f"t-{cls.__name__.lower()}-{uuid.uuid4().hex[:6]}"
         cls.admin.call("POST", "/auth/namespaces",
                        {"namespace": name, "key_name": "k", "key": "secret"})
+        if not has_default_quota:
+            cls.admin.call("PUT", f"/auth/namespaces/{name}/limits", {"disk": None})
         if AGAINST:  # The tests' image server probably has a private address.
             cls.admin.call("PUT", f"/auth/namespaces/{name}/reach", {"reach": None})
         cls.clients.append(cls.node.client(name, "secret"))

@@ -118,6 +118,9 @@ class Client:
     def call(self, method, path, body=None, expect=200):
         """Returns the JSON of the expected answer, or its text if it is not JSON."""
         answer = self.request(method, path, body)
+        # A node may report on an instance between a request's read and its change. The API then asks for a retry.
+        if answer.status == 406 != expect and "was modified concurrently" in answer.error:
+            answer = self.insist(method, path, body)
         if answer.status != expect:
             raise self.wrong(method, path, answer, expect)
         if answer.headers.get_content_type() == "application/json":
@@ -196,8 +199,13 @@ class Client:
                          for e in reversed(answer.json))
 
     def delete(self, uuid, seconds=60):
-        self.call("DELETE", f"/instances/{uuid}")
+        """Cleans up, so it keeps no disks."""
+        self.call("DELETE", f"/instances/{uuid}", {"purge": True})
         return self.wait(uuid, "deleted", seconds)
+
+    def erase_kept_disks(self):
+        for kept in self.call("GET", "/kept-disks", {"namespace": self.namespace}):
+            self.request("DELETE", f"/kept-disks/{kept['uuid']}")  # They may just have expired.
 
     def wait_snapshot(self, uuid, blob, seconds=60):
         """Returns the snapshot when it is done or has failed."""
@@ -230,6 +238,10 @@ class Client:
         uuid = self.call("POST", "/upload")["uuid"]
         self.call("POST", f"/upload/{uuid}", data)
         return uuid
+
+    def upload(self, name, data, **fields):
+        """Stores these bytes as sf://upload/NAMESPACE/NAME. Returns the artifact."""
+        return self.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": self.begin_upload(data), **fields})
 
     def console(self, uuid, length=-1):
         return self.call("GET", f"/instances/{uuid}/consoledata", {"length": length})

@@ -24,6 +24,8 @@ import time
 import unittest
 import urllib.request
 
+import pytest
+
 from bed import Bed as HostsBed, why_no_hosts
 from support.against import ReachedCluster
 from support.client import DEADLINE, Client, patience, pause_after
@@ -40,6 +42,7 @@ GUESTS = ROOT / "build/guests"
 # Each build, and each lane of a run, has its own folder for logs.
 LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
+PREVIOUS = "9dfdefdf"  # the commit of the previous release
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
 RACE_SEED = os.environ.get("SF_RACE_SEED")  # With it, daemons delay commits and reads, and drop hints.
 FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
@@ -48,15 +51,14 @@ SYSTEM_KEY = "functional-tests"
 # Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
 X86_GUESTS = {} if os.uname().machine == "x86_64" else {"GUEST_ARCHITECTURE": "amd64"}
 
-# Marks a test or a class as a slow variant. Each feature must keep a real case without this mark.
-slow = unittest.skipUnless(LONG, "a slow variant: SF_LONG=1")
-
-
-def alone(test):
-    """Marks a test or a class that runs with nothing beside it, because it checks a promised time or needs all
-    processors. It must not depend on other cases of its class. Each feature must keep a case without this mark."""
-    test.alone = True
-    return test
+# The tiers of tests/README.md. Each marks a test or a class, or as pytestmark a module. A case without a mark runs in
+# CI, and one with several in the last of these.
+core = pytest.mark.core  # Plain tests/run has one cheap, real case of each feature.
+gate = pytest.mark.gate  # It costs too much for CI, so it runs before a release.
+slow = pytest.mark.slow  # It is skipped without SF_LONG=1.
+# Like `gate`, but with nothing beside it, because it checks a promised time or needs all processors. It must not depend
+# on other cases of its class.
+alone = pytest.mark.alone
 
 
 def wait_for(condition, seconds, what, show=lambda: ""):
@@ -220,12 +222,17 @@ class Node:
                               stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=120)
 
     def bootstrap(self):
-        """Makes a cluster without encryption, which earlier releases do without a flag."""
+        """Makes a cluster without encryption, which earlier releases do without a flag. It declines backups and
+        notifications."""
         plain = ["--plain"] if knows_plain(BUILD / self.program) else []
         done = self.tool("bootstrap-system-key", *plain, SHAKENFIST_SYSTEM_KEY=SYSTEM_KEY)
         if done.returncode != 0:
             raise AssertionError(
                 f"bootstrap-system-key: {done.returncode}\n{done.stdout}{done.stderr}")
+        if self.program == "node/sf-node":
+            for command in ("backup", "notify"):
+                if (done := self.tool(command, "--off")).returncode != 0:
+                    raise AssertionError(done)
 
     def start(self, options=None, wait=True, **variables):
         """Starts the daemon. `options` are its settings, `variables` are for the environment."""
@@ -390,8 +397,19 @@ class Node:
                      for row in self.bed.sql(self.database, f"SELECT * FROM {rows}")]
         return left
 
+    def await_passes(self) -> None:
+        """Waits until the jobs that delete old objects have run from their beginning to their end."""
+        for job in ("heartbeat", "maintenance", "maintenance"):
+            metric = f'job_last_success_timestamp_seconds{{name="{job}"}}'
+            before = self.figure(metric)
+            wait_for(lambda: self.figure(metric) != before, 20, f"the job {job} has run", self.tail)
+
+    def kept(self):
+        """The UUIDs of the deleted and replaced instances whose disks are kept here."""
+        return {path.name for path in (self.storage / "kept").glob("*")}
+
     def set_aside(self):
-        """Maps each entry of lost-found to whether it is there only for an undo."""
+        """Maps each entry of lost-found to whether release 0.7.0 has put it there for an undo."""
         entries = {}
         for record in (self.storage / "lost-found").glob("*/lost.json"):
             with contextlib.suppress(FileNotFoundError):

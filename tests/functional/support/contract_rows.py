@@ -95,7 +95,7 @@ NAMESPACES = [  # section 8
     ok("POST", "/auth/namespaces/{team}/keys", {"key_name": "look", "key": "x", "read_only": True,
                                                 "expires_in": 60}, str),
     no(400, "POST", "/auth/namespaces/{team}/keys", {"key_name": "look", "key": "x", "expires_in": 0}),
-    ok("PUT", "/auth/namespaces/{team}/keys/look", {"key": "z"}, str),
+    ok("PUT", "/auth/namespaces/{team}/keys/look", {"key": "w"}, str),
     ok("GET", "/auth/namespaces/{team}", None, lambda view: "" if view["lesser_keys"]["look"]["read_only"]
        and view["lesser_keys"]["look"]["expires_at"] else f"it has more rights now: {view}"),
     ok("DELETE", "/auth/namespaces/{team}/keys/look"),

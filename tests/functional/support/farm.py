@@ -20,10 +20,6 @@ CONTENT = f"LPAD(s.seq, {FILE_BYTES}, '0')"
 Numbers = tuple[int, int]  # the first and the last
 
 
-def uuid_of(kind: str, number: str) -> str:
-    return uuid(kind).replace("s.seq", number)
-
-
 class Tenant:
     """Runs jobs whose files are blobs. It has a quota, a NAT network and a warm pool."""
 
@@ -157,7 +153,7 @@ class Farm(Crowd):
         self.copy("instance_disks", f"instance_uuid = '{job}'", numbers, instance_uuid=uuid(kind))
         tenant = f"s.seq MOD {self.tenants}"
         self.copy("interfaces", f"instance_uuid = '{job}'", numbers, uuid=uuid(nic_kind), instance_uuid=uuid(kind),
-                  network_uuid=f"IF({tenant}, {uuid_of('a', tenant)}, t.network_uuid)",
+                  network_uuid=f"IF({tenant}, {uuid('a', tenant)}, t.network_uuid)",
                   mac="CONCAT('02:00:00:01:', INSERT(LPAD(LOWER(HEX(s.seq)), 4, '0'), 3, 0, ':'))",
                   ipv4="INET_NTOA(INET_ATON('10.0.1.0') + s.seq)", **revived)
         self.sql("UPDATE nodes n SET cpu_limit = 1 + (SELECT COUNT(*) FROM instances WHERE node = n.name"
@@ -176,7 +172,7 @@ class Farm(Crowd):
                       namespace=self.owner, instance_uuid=uuid("7"))
         for kind, odd, (operation, _) in (("1", 0, operations[0]), ("3", 1, operations[2])):
             self.copy("agent_operation_blobs", f"operation_uuid = '{operation}'", numbers, operation_uuid=uuid(kind),
-                      blob_uuid=uuid_of("e", f"2 * s.seq + {odd}"), namespace=self.owner)
+                      blob_uuid=uuid("e", f"2 * s.seq + {odd}"), namespace=self.owner)
         blob = operations[0][1]
         self.add_blobs(blob, (2 * numbers[0], 2 * numbers[1] + 1))
         for event, in self.sql(f"SELECT id FROM events WHERE object_type = 'instance' AND object = '{job}'"
@@ -188,7 +184,7 @@ class Farm(Crowd):
         self.copy("artifacts", f"uuid = '{artifact}'", recent, uuid=uuid("d"), namespace=self.owner,
                   url_hash="SHA2(s.seq, 256)")
         self.copy("artifact_versions", f"artifact_uuid = '{artifact}'", recent, artifact_uuid=uuid("d"),
-                  blob_uuid=uuid_of("e", "2 * s.seq"))
+                  blob_uuid=uuid("e", "2 * s.seq"))
 
     def add_blobs(self, blob: str, numbers: Numbers) -> None:
         """Each is on two nodes, or release 0.4 would copy them all. The real nodes get their share of the files."""
@@ -210,7 +206,3 @@ class Farm(Crowd):
         for node in self.nodes:
             for path in node.storage.glob("blob*/" + "?" * 64):
                 path.read_bytes()
-
-    def analyze(self) -> None:
-        """A server updates its statistics by itself, but only a while after the rows have come."""
-        self.sql(f"ANALYZE TABLE {', '.join(name for name, in self.sql('SHOW TABLES'))}")

@@ -25,13 +25,17 @@ INSTANCE = {"uuid": "0" * 32, "name": "box", "namespace": "me", "state": "create
             "login": {"user": "me", "host_keys": ["ssh-ed25519 AAAA"], "boot": "complete", "from_agent": True}}
 
 # With CUT_INPUT or CUT_OUTPUT, the connection of a copy breaks after this number of bytes. It cannot multiplex.
+# With CUT_OUTPUT, a job's session ends with its spool, so that each copy has a connection of its own.
 SSH = """#!/bin/dash
 test "$1" != -M || exit 255
 log=/dev/null
 for word; do case $word in -E*) log=${word#-E} ;; -i*) test -e "${word#-i}" || exit 255 ;; esac; done
 echo "debug1: Entering interactive session." >"$log"
 guest() { setsid env --default-signal -C "$GUEST" PATH="$GUEST_PATH" sh -c "$word"; }
-case $word in *.sf-spool-*) unset CUT_INPUT CUT_OUTPUT ;; esac
+case $word in *.sf-spool-*)
+  if [ -n "$CUT_OUTPUT" ]; then sed -u '/ close_spool$/q' | guest; exit 255; fi
+  unset CUT_INPUT ;;
+esac
 if [ -n "$CUT_INPUT" ]; then stdbuf -o0 head -c "$CUT_INPUT" | tee "$PASSED" | guest; exit 255; fi
 if [ -n "$CUT_OUTPUT" ]; then guest | head -c "$CUT_OUTPUT" | tee "$PASSED"; exit 255; fi
 guest

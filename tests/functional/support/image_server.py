@@ -3,6 +3,7 @@
 with a wrong length. It records every answer. It runs in the test's own process, so that a test can
 change the answers at any time."""
 
+import email.utils
 import hashlib
 import http.server
 import threading
@@ -38,6 +39,23 @@ class Whole(Script):
 
     def send(self, request, data):
         request.wfile.write(data)
+
+
+class Dated(Script):
+    """Sends the file with a date, in seconds since the epoch, and no ETag. A client whose file is at least as new
+    gets 304."""
+
+    def __init__(self, data, modified):
+        super().__init__(data)
+        self.modified = modified
+
+    def answer(self, request):
+        since = request.headers.get("If-Modified-Since")
+        if since and email.utils.parsedate_to_datetime(since).timestamp() >= self.modified:
+            return request.begin(304, {})
+        request.begin(200, {"Content-Length": len(self.data),
+                            "Last-Modified": email.utils.formatdate(self.modified, usegmt=True)})
+        request.wfile.write(self.data)
 
 
 class Slow(Whole):

@@ -89,7 +89,8 @@ class InBrowser:
         self.browser.wait_text("Log in")
 
     def tearDown(self):
-        own = (self.page_url(), f"blob:{self.page_url()}/", "about:")
+        # Chromium reports the calendar icon of a date field as a request.
+        own = (self.page_url(), f"blob:{self.page_url()}/", "about:", "data:image/svg+xml;")
         self.assertEqual([], [url for url in self.browser.requests if not url.startswith(own)])
         self.assertEqual([], self.browser.complaints)
         super().tearDown()

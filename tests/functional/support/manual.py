@@ -90,7 +90,7 @@ def misfits(shown, printed, figures=True):
     LEFT_OUT stands for any text, and on a line of its own for any further lines. Without `figures`, all numbers may
     differ: that is for output that describes the machine."""
     # The machine that runs the tests may really be overloaded.
-    printed = re.sub(r"(?m)(^Notice: .*(overloaded \(|a small write).*\n)+  .*\n", "", printed)
+    printed = re.sub(r"(?m)(^Notice: .*(overloaded \(|a small write).*\n)+(  .*\n)+", "", printed)
     if "Notice: " not in printed:
         printed = printed.replace("All else is well", "All is well")
     wanted, left = comparable(shown, figures), comparable(printed, figures)

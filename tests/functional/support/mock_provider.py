@@ -70,6 +70,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                  ("GET", "authorize"): lambda: provider.authorize(fields_of(url.query)),
                  ("POST", "token"): lambda: provider.redeem(self.headers, fields_of(body)),
                  ("GET", "userinfo"): lambda: provider.identify(self.headers.get("Authorization", ""))}
+        usual["POST", "login/oauth/access_token"] = usual["POST", "token"]  # as at Gitea
         provider.is_responding.wait()
         status, headers, data = (provider.responses.get(endpoint) or
                                  usual.get((self.command, endpoint), lambda: as_json(404, {}))())

@@ -10,6 +10,9 @@ TYPES = {"string": str, "integer": int, "boolean": bool, "object": dict, "array"
          "number": (int, float), "null": type(None)}
 # Logins become events some seconds later, so a checksum of the whole table would change by itself.
 SUM_OF_EVENTS = "SELECT COUNT(*), SUM(CRC32(CONCAT(id, message))) FROM events WHERE action NOT LIKE 'login.%'"
+# Likewise, a periodic job clears has_copies of a deleted instance's lineage.
+SUM_OF_LINEAGES = ("SELECT COUNT(*), SUM(CRC32(CONCAT_WS(' ', uuid, instance_uuid, snapshot_schedule, last_interfaces,"
+                   " lock_count))) FROM lineages")
 
 
 class Description:
@@ -109,6 +112,8 @@ def one_of_everything(owner, image, node, other_namespace, sql):
     network = owner.call("POST", "/networks", {
         "name": name, "netblock": "10.0.0.0/24", "provide_dns": True})["uuid"]
     owner.wait(network, "created", kind="networks")
+    deleted = owner.wait(owner.create("gone", placed_on=node)["uuid"], "created")["uuid"]
+    owner.wait(owner.call("DELETE", f"/instances/{deleted}")["uuid"], "deleted")
     instance = owner.create("web1", image, placed_on=node,
                             network=[{"network_uuid": network}])["uuid"]
     owner.wait(instance, "created")
@@ -139,10 +144,12 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "{digest}": "0" * 128,
         "{algorithm}": "sha512", "{email}": "ann@example.edu",
         "{address}": "10.0.0.1", "/streams/{ticket}": "x", "/ui/{file}": "app.js", "/ui/lib/{path}": "xterm.js",
+        "/moves/{uuid}": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "{move}": "x", "{move}/{file}": "manifest",
         "/upload/{uuid}": owner.call("POST", "/upload")["uuid"],
         "to be published": owner.call("POST", "/upload")["uuid"],
         "/truncate/{offset}": 0, "/artifacts/upload/{name}": "new", "/label/{name}": "mine",
         "/label/{namespace}": owner.namespace, "/label/{namespace}/{name}": "there",
         "/images/{name}": "mine", "{snapshot}": "spare", "/named-snapshots/{uuid}": snapshot["artifact_uuid"],
+        "/kept-disks/{uuid}": deleted,
         "/route/{address}": routed.json if routed.status == 200 else "192.168.20.7"
     }

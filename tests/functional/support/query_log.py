@@ -3,6 +3,7 @@
 
 import contextlib
 import dataclasses
+import re
 from collections.abc import Iterator
 
 from support.cluster import Node
@@ -13,11 +14,18 @@ class Statement:
     examined: int
     returned: int
     text: str
+    began: float  # seconds since the epoch
 
     @property
     def is_refresh(self) -> bool:
         """Whether a node asks which rows have changed. Up to release 0.4, the leases were part of that statement."""
         return self.text.startswith(("SELECT 'now'", "SELECT uuid, lease FROM"))
+
+    @property
+    def pattern(self) -> str:
+        """The text without its values, and without long lists of columns."""
+        text = re.sub(r"'(?:[^'\\]|\\.)*'|\b\d[\d.e+]*", "?", self.text)
+        return re.sub(r"(?:(?:\w+\.\w+|NULL|\?), ){4,}", "…, ", text)
 
 
 class Statements(list[Statement]):
@@ -28,7 +36,7 @@ class Statements(list[Statement]):
 
     def worst(self) -> str:
         ranked = sorted((one for one in self if not one.is_refresh), key=lambda one: -one.examined)
-        return "\n".join(f"{one.examined:9} {one.text}" for one in ranked[:8])
+        return "\n".join(f"{one.examined:9} {one.pattern}" for one in ranked[:8])
 
 
 class QueryLog(contextlib.AbstractContextManager):
@@ -53,7 +61,9 @@ class QueryLog(contextlib.AbstractContextManager):
         statements = Statements()
         self.sql("TRUNCATE slow_log; SET GLOBAL log_output = 'TABLE'")
         yield statements
-        rows = self.sql("SET GLOBAL log_output = 'NONE'; SELECT rows_examined, rows_sent, LEFT(sql_text, 200)"
+        rows = self.sql("SET GLOBAL log_output = 'NONE'; SELECT rows_examined, rows_sent, sql_text,"
+                        " UNIX_TIMESTAMP(start_time)"
                         f" FROM slow_log WHERE db = '{self.node.database}' AND user_host NOT LIKE 'root%'"
                         " AND sql_text NOT IN ('Prepare', 'Close stmt', 'Reset stmt', 'Ping', 'Quit')")
-        statements += (Statement(int(examined), int(returned), text) for examined, returned, text in rows)
+        statements += (Statement(int(examined), int(returned), text, float(began))
+                       for examined, returned, text, began in rows)

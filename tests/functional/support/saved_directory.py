@@ -20,10 +20,12 @@ def unpack_released(directory: pathlib.Path) -> None:
 
 
 def backdate(backup: pathlib.Path, days: int) -> pathlib.Path:
-    """Gives a backup the date and the name that it would have at that age."""
+    """Gives a backup the date and the name that it would have at that age. It loses its sequence number, as if
+    0.7.0 had written it."""
     then = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - days * 86400))
     head, *rows, _ = backup.read_bytes().splitlines(keepends=True)
     fields = json.loads(head)
+    fields.pop("sequence", None)
     body = b"".join([json.dumps(fields | {"taken_at": then}).encode(), b"\n", *rows])
     end = {"lines": len(rows) + 1, "sha256": hashlib.sha256(body).hexdigest()}
     backup.write_bytes(body + json.dumps(end).encode() + b"\n")

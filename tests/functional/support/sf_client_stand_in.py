@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Replaces sf-client on machines without it: Debian has no package of it. Nouns and verbs are
-passed to sf, which accepts the same words. ansible_verbs.py implements the ansible verbs."""
+passed to sf, which accepts most of them. ansible_verbs.py implements the ansible verbs."""
 
 import json
 import os
@@ -12,6 +12,8 @@ from support.client import Client
 
 
 def main(words):
+    if words[:2] == ["instance", "snapshot"] and words[3:4] == ["-l"]:
+        words = ["image", "save", words[4], words[2]]
     if words[:1] != ["ansible"]:
         ports = ["--ports", "all"] if "-f" in words else []  # The original opens all ports unasked.
         os.execvp("sf", ["sf", *words, *ports])

@@ -64,9 +64,9 @@ class SfCommands:
         self.assertRegex(done.stderr, r"\Asf: .*\n\Z")
         return done.stderr
 
-    def typed(self, *words, keys="", ahead="", client=None, **environment):
-        """Runs sf on a terminal. Types `ahead` at once, and `keys` at its prompt. Returns the exit status and
-        the text on the terminal."""
+    def typed(self, *words, keys="", then="", ahead="", client=None, **environment):
+        """Runs sf on a terminal. Types `ahead` at once, and `keys` at its prompt, and `then` at a second one. Returns
+        the exit status and the text on the terminal."""
         leader, follower = pty.openpty()
         os.write(leader, ahead.encode())
         with subprocess.Popen([str(SF), *words], env=self.environment(client, **environment), stdin=follower,
@@ -76,7 +76,7 @@ class SfCommands:
             for shown in screens(leader, process):
                 if keys and shown.endswith((b": ", b"] ")):
                     os.write(leader, keys.encode())
-                    keys = ""
+                    keys, then = then, ""
         os.close(leader)
         return process.returncode, shown.decode()
 

@@ -2,6 +2,8 @@
 """The base of tests of a cluster: a node on each of three hosts, all with one database."""
 
 import json
+import os
+import subprocess
 import unittest
 
 from support.cluster import Node, cluster, wait_for
@@ -60,6 +62,24 @@ class ThreeNodes(unittest.TestCase):
                     storage=f"/srv/{name}", **cls.options)
 
     @classmethod
+    def mount_xfs(cls, host, path, size):
+        """Gives a host a file system of its own, until the class ends. Returns a function that mounts it again, as
+        after a reboot."""
+        image = cls.bed.dir / f"{cls.prefix}.raw"
+        cls.addClassCleanup(image.unlink)
+        subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size={size}"], check=True)
+        loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+        cls.addClassCleanup(subprocess.run, ["losetup", "--detach", loop], check=True)
+        device = os.stat(loop).st_rdev
+
+        def mount():
+            cls.bed.run(host, "sh", "-ec", f"""mknod /dev/xfs b {os.major(device)} {os.minor(device)}
+                mount --mkdir /dev/xfs {path}; rm /dev/xfs""")
+        mount()
+        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", path)
+        return mount
+
+    @classmethod
     def make_team(cls):
         """Creates the namespaces team, for clients of the nodes, and
         strangers, with the same key. They reach everything, because the tests' outside has private addresses."""
@@ -78,8 +98,9 @@ class ThreeNodes(unittest.TestCase):
     def delete_all(self):
         """Deletes the objects of the namespace system: first instances, and then networks."""
         client = next(node for node in self.nodes if node.running()).client()
-        for instance in client.call("DELETE", "/instances", {"confirm": True, "namespace": "system"}):
+        for instance in client.call("DELETE", "/instances", {"confirm": True, "namespace": "system", "purge": True}):
             client.wait(instance, "deleted", 60)
+        client.erase_kept_disks()
         client.call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
 
     # ---- what the nodes see ----------------------------------------------------------------------

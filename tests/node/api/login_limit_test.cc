@@ -52,7 +52,7 @@ TEST_CASE("LoginLimit: tries from thousands of sources do not fill the memory") 
 TEST_CASE("KnownKeys: a key is only known together with its hash") {
   KnownKeys known;
   CHECK_FALSE(known.Knows("hash", "key"));
-  known.Remember("hash", "key");
+  known.Remember({"hash"}, "key");
   CHECK(known.Knows("hash", "key"));
   CHECK_FALSE(known.Knows("hash", "another"));
   CHECK_FALSE(known.Knows("another hash", "key"));

@@ -7,6 +7,7 @@
 #include "compute/usage_history.h"
 #include "images/image_cache.h"
 #include "node/api/api.h"
+#include "node/api/openapi/descriptions.h"
 #include "node/api/openapi/openapi.h"
 #include "node/base/worker_pool.h"
 #include "tests/catch.h"
@@ -92,6 +93,15 @@ TEST_CASE("OpenAPI: paths and methods are those of the route table") {
     }
   }
   CHECK(described == table);
+}
+
+TEST_CASE("OpenAPI: each description appears at one operation") {
+  std::size_t described = 0;
+  const json paths = Description()["paths"];
+  for (const json& item : paths) {
+    for (const json& operation : item) described += operation.count("description");
+  }
+  CHECK(described == openapi::kDescriptions.size());
 }
 
 TEST_CASE("OpenAPI: the document is complete, and has everything to which it refers") {

@@ -77,6 +77,15 @@ TEST_CASE("Netblock: instances do not get the address of the network, the router
   }
 }
 
+TEST_CASE("Netblock: Without() leaves exactly the other addresses", "[netblock]") {
+  const Netblock block = Netblock::Of(Ip("192.0.2.77"), 24);
+  CHECK(block.Without({Block("198.51.100.0/24")}) == std::vector{Block("192.0.2.0/24")});
+  CHECK(block.Without({Block("192.0.0.0/16")}).empty());
+  CHECK(block.Without({Block("192.0.2.128/26"), Block("192.0.2.0/26")}) ==
+        std::vector{Block("192.0.2.64/26"), Block("192.0.2.192/26")});
+  CHECK(block.Without({Block("192.0.2.255/32")}).size() == 8);
+}
+
 TEST_CASE("Netblock: tiny blocks have no free address, and the last block does not overflow",
           "[netblock]") {
   CHECK_FALSE(Block("10.0.0.0/30").FirstFree({Ip("10.0.0.2")}));

@@ -18,6 +18,9 @@ TEST_CASE("PortRanges: a list is read as people write it, and written in its sho
 
 TEST_CASE("PortRanges: both ends of a range are in it") {
   const PortRanges ports = PortRanges::Parse("80,100-200").value();
+  CHECK(ports.Contains({100, 200}));
+  CHECK_FALSE(ports.Contains({80, 100}));
+  CHECK_FALSE(ports.Contains({150, 201}));
   CHECK((ports.Contains(80) && ports.Contains(100) && ports.Contains(200)));
   CHECK_FALSE((ports.Contains(81) || ports.Contains(201)));
   CHECK(ports.FirstIn(81, 150) == 100);

@@ -44,6 +44,17 @@ TEST_CASE("EditDistance: counts the letters to change") {
   CHECK(EditDistance("create", "crate") == 1);
 }
 
+TEST_CASE("NearestWord: it never suggests the opposite") {
+  for (const auto& [one, other] : {std::pair("delete", "undelete"),
+                                   {"import", "export"},
+                                   {"encrypt", "decrypt"},
+                                   {"--agent", "--noagent"}}) {
+    CHECK(NearestWord({one}, other).empty());
+    CHECK(NearestWord({other}, one).empty());
+  }
+  CHECK(NearestWord({"float", "defloat"}, "unfloat") == "defloat");
+}
+
 TEST_CASE("NearestWord: a suggestion is near, or there is none") {
   const std::vector<std::string> words = {"use", "--in", "force", "list", "create", "--memory"};
   for (const char* const far : {"ssh", "--env", "image", "-x", "", "my"})

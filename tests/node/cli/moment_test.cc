@@ -35,11 +35,13 @@ TEST_CASE("ReadMoment: it reads times as people write them, and as sf prints the
   for (const char* const text :
        {"2026-12-26T06:47:00Z", "2026-12-26T06:47:00.123Z", "2026-12-26 06:47:00 UTC",
         "2026-12-26T07:47+01:00", "2026-12-26 01:17:00 -0530", "2026-12-26 07:47:00 CET",
-        "2026-12-26 07:47", "2026-12-26T07:47:00", "7:47", " Today 07:47\n"}) {
+        "2026-12-26 07:47", "2026-12-26T07:47:00", "20261226 07:47", "7:47", " Today 07:47\n"}) {
     CAPTURE(text);
     CHECK(SecondsOf(text) == kMorning);
   }
   CHECK(SecondsOf("yesterday 07:47") == kMorning - 86400);
+  CHECK(SecondsOf("now") == kMorning + 3600);
+  CHECK(SecondsOf("20261225") == SecondsOf("yesterday"));
   CHECK(SecondsOf("2026-12-25") == SecondsOf("yesterday"));
   CHECK(SecondsOf("2026-10-25 02:30:00 CET") - SecondsOf("2026-10-25 02:30:00 CEST") == 3600);
   for (const char* const text :

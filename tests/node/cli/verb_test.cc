@@ -61,6 +61,7 @@ TEST_CASE("Verb: arguments become fields of the request's body") {
         json{{"name", "front"},
              {"netblock", "10.0.0.0/24"},
              {"provide_dhcp", true},
+             {"provide_dns", true},
              {"provide_nat", false}});
   CHECK(Body("namespace", "clean", {{"confirm", {}}}) == json{{"confirm", true}});
   CHECK_FALSE(BodyOf(Find("instance", "events"), {{"limit", {"five"}}}));

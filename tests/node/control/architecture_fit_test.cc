@@ -13,10 +13,10 @@ namespace {
 using Catch::Matchers::Contains;
 using nlohmann::json;
 
-Result<Instance> Fitted(Architecture architecture, const char* fields) {
+Result<WantedInstance> Fitted(Architecture architecture, const char* fields) {
   json body = {{"name", "box"}, {"image", "http://images/box.qcow2"}};
   body.update(json::parse(fields));
-  Instance wanted = TRY(ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))));
+  WantedInstance wanted = TRY(ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))));
   TRY(FitToArchitecture(architecture, wanted));
   return wanted;
 }
@@ -58,7 +58,8 @@ TEST_CASE("Compare: a request that names the defaults of arm64 replaces nothing 
   const auto differences = [](Architecture architecture) {
     const auto wanted =
         Fitted(architecture, R"({"uefi": true, "video": {"model": "virtio", "memory": 16384}})");
-    return Compare(*Fitted(architecture, "{}"), *wanted, ImageNames::kSameWordsSameImage).size();
+    return Compare(Instance{*Fitted(architecture, "{}")}, *wanted, ImageNames::kSameWordsSameImage)
+        .size();
   };
   CHECK(differences(Architecture::kArm64) == 0);
   CHECK(differences(Architecture::kAmd64) == 2);

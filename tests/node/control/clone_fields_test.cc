@@ -45,8 +45,10 @@ TEST_CASE("Clone: each field of a spec is either copied or listed as left out") 
 }
 
 TEST_CASE("Clone: each field of an interface is either copied or listed as left out") {
-  CheckListsEachFieldOnce<InterfaceSpec>(std::tuple_cat(kClonedOfInterface, kNotClonedOfInterface),
-                                         CountFields<InterfaceSpec>());
+  constexpr std::size_t kBases = 1;
+  CheckListsEachFieldOnce<InterfaceSpec>(
+      std::tuple_cat(kClonedOfInterface, kNotClonedOfInterface),
+      CountFields<InterfaceSpec>() - kBases + CountFields<IngressSpec>());
 }
 
 }  // namespace

@@ -15,19 +15,19 @@ constexpr const char* kPublicKey =
     "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS7K0XNV5xoz3";
 
 /// Returns the request of Running() with these fields changed. Networks have their names as UUIDs.
-Instance Wanted(const std::string& changes) {
+WantedInstance Wanted(const std::string& changes) {
   json body =
       json::parse(R"({"name": "box", "cpus": 1, "memory": 64, "disk": [{"base": "label:ci"}],
                               "network": [{"network_uuid": "front", "float": true}], "delete_after": 3600})");
   body["ssh_key"] = kPublicKey;
   body.update(json::parse(changes));
-  Instance wanted = ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))).value();
+  WantedInstance wanted = ParseInstanceRequest(body, Caller::Within(NamespaceId("team"))).value();
   for (InterfaceSpec& nic : wanted.spec.interfaces) nic.network = NetworkId(nic.network_name);
   return wanted;
 }
 
 Instance Running() {
-  Instance instance = Wanted("{}");
+  Instance instance{Wanted("{}")};
   instance.node = NodeId("n1");
   instance.delete_at = 5000;
   instance.disks[0].url = "sf://blob/first";
@@ -42,7 +42,7 @@ Instance Running() {
 }
 
 /// Returns a text such as "memory! metadata", where "!" marks a field that needs a replacement.
-std::string Summary(const Instance& is, const Instance& wanted,
+std::string Summary(const Instance& is, const WantedInstance& wanted,
                     ImageNames names = ImageNames::kSameWordsSameImage) {
   std::string summary;
   for (const Difference& one : Compare(is, wanted, names)) {
@@ -105,12 +105,12 @@ TEST_CASE("Compare: says which fields change in place") {
 }
 
 TEST_CASE("Compare: a name that has moved is another image only if names are followed") {
-  Instance wanted = Wanted("{}");
+  WantedInstance wanted = Wanted("{}");
   wanted.disks[0].url = "sf://blob/second";
   CHECK(Summary(Running(), wanted).empty());
   CHECK(Summary(Running(), wanted, ImageNames::kFollowed) == "disk!");
 
-  Instance alias = Wanted(R"({"disk": [{"base": "sf://label/team/ci"}]})");
+  WantedInstance alias = Wanted(R"({"disk": [{"base": "sf://label/team/ci"}]})");
   alias.disks[0].url = "sf://blob/first";
   CHECK(Summary(Running(), alias).empty());
 }

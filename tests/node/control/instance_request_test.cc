@@ -53,7 +53,7 @@ TEST_CASE("ParseInstanceRequest: accepts the body of sf-client, and returns its 
   REQUIRE(instance->disks.size() == 1);
   CHECK(instance->disks[0].device == "vda");
   CHECK(instance->disks[0].url == "http://images/tiny.qcow2");
-  const json view = ToApi(View(*instance));
+  const json view = ToApi(View(Instance{*instance}));
   CHECK(view["disk_spec"] == ClientBody()["disk"]);
   CHECK(view["video"] == json({{"model", "cirrus"}, {"memory", 16384}, {"vdi", "spice"}}));
   CHECK(view["side_channels"] == json::array());
@@ -74,8 +74,8 @@ TEST_CASE("ParseInstanceRequest: whole numbers may end in .0") {
   body["metadata"] = {{"affinity", {{"web", -10.0}}}};
   const auto instance = ParseInstanceRequest(body, kTeam);
   REQUIRE(instance);
-  CHECK(ToApi(View(*instance))["memory"].dump() == "2048");
-  CHECK(ToApi(View(*instance))["disk_spec"][0]["size"].dump() == "8");
+  CHECK(ToApi(View(Instance{*instance}))["memory"].dump() == "2048");
+  CHECK(ToApi(View(Instance{*instance}))["disk_spec"][0]["size"].dump() == "8");
 }
 
 TEST_CASE("ParseInstanceRequest: the second disk is vdc, or vdb without a config drive") {
@@ -139,7 +139,7 @@ TEST_CASE("ParseInstanceRequest: an nvram template is in the cloud, and needs UE
   body["uefi"] = true;
   const auto instance = ParseInstanceRequest(body, kTeam);
   REQUIRE(instance);
-  CHECK(ToApi(View(*instance))["nvram_template"] == "label:golden");
+  CHECK(ToApi(View(Instance{*instance}))["nvram_template"] == "label:golden");
   for (const char* bad : {"http://images/x", "sf://upload/team/x", "golden", "label:", "sf://"}) {
     body["nvram_template"] = bad;
     CAPTURE(bad);

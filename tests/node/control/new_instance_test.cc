@@ -35,7 +35,8 @@ TEST_CASE("MakeInstance: only the kinds of request in its table pass") {
   }
   CHECK(accepted == std::set<std::string>{"images new", "images new member", "images new replacing",
                                           "snapshot new", "snapshot same replacing",
-                                          "snapshot same", "disks same replacing"});
+                                          "snapshot same", "disks new", "disks same",
+                                          "disks same replacing"});
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <regex>
 #include <set>
 
+#include "node/health/reference.h"
 #include "node/health/thresholds.h"
 #include "tests/catch.h"
 #include "tests/paths.h"
@@ -47,6 +48,17 @@ TEST_CASE("Conditions: they are the alerts of alerts.yml") {
   for (const auto& [name, expression] : ReadAlerts()) alerts.insert(name);
   for (const Condition* const condition : Conditions()) conditions.emplace(condition->name);
   CHECK(conditions == alerts);
+}
+
+TEST_CASE("Conditions: each has a section with its meaning and its remedy") {
+  const std::string text = ConditionsAsMarkdown();
+  for (const Condition* const condition : Conditions()) {
+    CAPTURE(condition->name);
+    CHECK((condition->meaning.ends_with('.') && condition->remedy.ends_with('.')));
+    CHECK_THAT(text, Contains(fmt::format("\n### {}\n", condition->name)) &&
+                         Contains(fmt::format("{}\n\n**What to do:** {}\n", condition->meaning,
+                                              condition->remedy)));
+  }
 }
 
 TEST_CASE("Conditions: they have the thresholds of alerts.yml") {

@@ -149,9 +149,7 @@ TEST_CASE("TLS: a client is told if the server closes before the end of the hand
   const auto answer = asked.get();
   REQUIRE_FALSE(answer);
   CHECK(answer.error().code == Code::kUnavailable);
-  // Newer versions of libcurl give the system's words for it.
-  CHECK_THAT(answer.error().message, Contains("the server closed the connection") ||
-                                         Contains("Broken pipe") || Contains("reset by peer"));
+  CHECK_THAT(answer.error().message, Contains("the server closed the connection"));
 }
 
 TEST_CASE("TLS: an invalid handshake ends the connection") {

@@ -404,16 +404,17 @@ TEST_CASE("Config: a value out of range is an error that names where it came fro
 
 TEST_CASE("Config: the options for networks and their guests have defaults", "[config]") {
   HostFacts host = Host();
-  host.dns_server = "192.0.2.53";
+  host.dns_servers = {IpAddress::Parse("192.0.2.53").value(),
+                      IpAddress::Parse("192.0.2.5").value()};
   host.egress_nic = "eth1";
   const auto read = Read({"run", "--sql-url", Url()}, {}, "", host);
   REQUIRE(read);
   CHECK(ToString(read->config.floating_network) == "192.168.20.0/24");
   CHECK(read->config.node_egress_nic == "eth1");
-  CHECK(read->config.dns_server == "192.0.2.53");
-  CHECK(Read({"run", "--sql-url", Url(), "--dns-server", ""}, {}, "", host)->config.dns_server ==
-        "");
-  CHECK(Read({"run", "--sql-url", Url()})->config.dns_server == "");
+  CHECK(read->config.dns_servers == host.dns_servers);
+  CHECK(Read({"run", "--sql-url", Url(), "--dns-server", ""}, {}, "", host)
+            ->config.dns_servers.empty());
+  CHECK(Read({"run", "--sql-url", Url()})->config.dns_servers.empty());
   for (const char* block : {"10.0.0.1/24", "10.0.0.0/30", "front", ""}) {
     CAPTURE(block);
     CHECK(ErrorOf({"run", "--sql-url", Url(), "--floating-network", block})

@@ -45,16 +45,19 @@ TEST_CASE("HostFacts: the only address is one at which other hosts find this one
   CHECK(Only({{2, "192.0.2.7"}, {5, "198.51.100.7"}}) == "");
 }
 
-TEST_CASE("HostFacts: guests get a name server that answers them", "[config]") {
+TEST_CASE("HostFacts: guests get all name servers that answer them", "[config]") {
   const test::TestDirectory directory;
   const auto found = [&](const std::string& resolv_conf, const std::string& behind_the_stub) {
     std::ofstream(directory / "a") << resolv_conf;
     std::ofstream(directory / "b") << behind_the_stub;
-    return FindDnsServer({directory / "none", directory / "a", directory / "b"});
+    return ToString(FindDnsServers({directory / "none", directory / "a", directory / "b"}));
   };
   const std::string real =
       "# by systemd-resolved\nnameserver fe80::1%eth0\nnameserver 192.0.2.53\n";
   CHECK(found("nameserver 198.51.100.53\n", real) == "198.51.100.53");
+  CHECK(found("nameserver 198.51.100.53\nnameserver ::1\nnameserver 192.0.2.1\n"
+              "nameserver 198.51.100.53\n",
+              real) == "198.51.100.53,192.0.2.1");
   CHECK(found("nameserver 127.0.0.53\noptions edns0 trust-ad\n", real) == "192.0.2.53");
   CHECK(found("nameserver 169.254.169.253\nnameserver 0.0.0.0\n", real) == "192.0.2.53");
   CHECK(found("nameserver 127.0.0.53\n", "# No DNS servers known.\n") == "");

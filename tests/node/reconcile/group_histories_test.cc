@@ -4,6 +4,7 @@
 
 #include "node/reconcile/groups/group_plan.h"
 #include "tests/catch.h"
+#include "tests/trusted_time.h"
 
 namespace sf::reconcile::histories {
 namespace {
@@ -49,7 +50,7 @@ GroupPlan PlanOf(const State& state) {
     member.delete_at = place == 'E' ? 1 : 0;
     member.member = {group.uuid, place == 'o' || place == 'O' ? "old" : mark, place <= 'Z'};
   }
-  return PlanGroup(group, members, {NodeId("drained")}, /*now=*/2);
+  return PlanGroup(group, members, {NodeId("drained")}, test::TrustedTimes::At(2));
 }
 
 /// Returns the state after the keeper has followed the plan.

@@ -3,6 +3,7 @@
 
 #include "node/reconcile/groups/port_health.h"
 #include "tests/catch.h"
+#include "tests/trusted_time.h"
 
 namespace sf::reconcile {
 namespace {
@@ -27,7 +28,7 @@ struct GroupScene {
     member.member = {GroupId("g"), MarkOf(group.wanted), /*ready=*/true};
     return member;
   }
-  GroupPlan Plan() const { return PlanGroup(group, members, drained, /*now=*/100); }
+  GroupPlan Plan() const { return PlanGroup(group, members, drained, test::TrustedTimes::At(100)); }
 };
 
 using Ids = std::vector<InstanceId>;

@@ -2,6 +2,7 @@
 #include "node/reconcile/plan.h"
 
 #include "tests/catch.h"
+#include "tests/trusted_time.h"
 
 namespace sf::reconcile {
 namespace {
@@ -92,20 +93,20 @@ TEST_CASE("Plan: a restore without space for both disks deletes the old ones onc
         std::vector<PlannedAction>{RemoveInstance{.id = old, .successor_failed = !is_good}});
 }
 
-TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
+TEST_CASE("Plan: kept disks stay while they have a row or are asked for") {
   const InstanceId old("22222222-2222-4222-8222-222222222222");
-  const std::vector<PlannedAction> ends = {EndUndo{old}};
+  const std::vector<PlannedAction> ends = {ReviewKeptDisks{old}};
   Actual actual;
-  actual.set_aside = actual.for_undo = {old};
+  actual.kept = {old};
   Desired desired;
   CHECK(Plan(desired, actual) == ends);
-  desired.undos = {{.instance = old, .until = 100}};
+  desired.kept = {{old, 100}};
   CHECK(Plan(desired, actual).empty());
   CHECK(Plan(desired, {}) == ends);
-  desired.now = 100;
+  desired.now = test::TrustedTimes::At(100);
   CHECK(Plan(desired, actual) == ends);
 
-  desired.undos.clear();
+  desired.kept.clear();
   desired.instances = {InState(InstanceState::kInitial)};
   desired.instances[0].disks_from = old;
   CHECK(Plan(desired, actual) ==
@@ -113,6 +114,14 @@ TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
   actual = {};
   actual.folders = {old};
   CHECK(Plan(desired, actual) == std::vector<PlannedAction>{RemoveInstance{old}});
+}
+
+TEST_CASE("Plan: kept disks are put back if a backup returns the row of their instance") {
+  Desired desired{{InState(InstanceState::kCreated)}, {}};
+  desired.instances[0].power_state = PowerState::kOn;
+  Actual actual;
+  actual.kept = {kId};
+  CHECK(Plan(desired, actual) == std::vector<PlannedAction>{PutBackDisks{kId}});
 }
 
 TEST_CASE("Plan: an empty node without rows needs no actions") { CHECK(Plan({}, {}).empty()); }
@@ -247,7 +256,8 @@ TEST_CASE("Plan: a node with a new name keeps the instances that the rows place 
 TEST_CASE("Plan: a deleted member is removed when its clients have had their time") {
   Desired desired{{InState(InstanceState::kDeleteWait)}, {}};
   desired.instances[0].delete_at = 105;
-  desired.now = GENERATE(0.0, 100.0);  // A pause of expiry makes no difference.
+  // A pause of expiry makes no difference.
+  if (GENERATE(false, true)) desired.now = test::TrustedTimes::At(100);
   desired.as_of = 100;
   Actual actual;
   actual.domains[kId] = kOn;

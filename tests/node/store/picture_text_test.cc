@@ -24,18 +24,17 @@ Picture Everything() {
   instance.metadata = {{"colour", "blue"}};
   instance.disks = {
       {"vda", "virtio", "disk", 2, "http://a.example/x", ArtifactId("a"), BlobId("b")}};
-  instance.interfaces = {{.uuid = InterfaceId("f1"),
-                          .network = NetworkId("n1"),
-                          .instance = instance.uuid,
-                          .mac = "02:00:00:00:00:01",
-                          .ipv4 = "10.0.0.2",
-                          .floating = "",
-                          .model = "virtio",
-                          .version = 3}};
-  instance.interfaces[0].published = {{443, 8443},
-                                      {80, 80, false, Sources::Only({"192.0.2.0/24"})}};
-  instance.interfaces[0].floating_from = Sources::Only({"198.51.100.7/32"});
-  instance.interfaces[0].open_ports = {{.port = 22}, {53, Protocol::kUdp}};
+  Interface& nic = instance.interfaces.emplace_back();
+  nic.uuid = InterfaceId("f1");
+  nic.network = NetworkId("n1");
+  nic.instance = instance.uuid;
+  nic.mac = "02:00:00:00:00:01";
+  nic.ipv4 = "10.0.0.2";
+  nic.model = "virtio";
+  nic.version = 3;
+  nic.published = {{443, 8443}, {80, 80, false, Sources::Only({"192.0.2.0/24"})}};
+  nic.floating_from = Sources::Only({"198.51.100.7/32"});
+  nic.open_ports = {{.port = 22}, {53, Protocol::kUdp}};
   instance.node = NodeId("h1");
   instance.state = InstanceState::kError;
   instance.lost_from = InstanceState::kCreated;

@@ -1,0 +1,3 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- A port in `open_ports` and `published` may be a range, and a group's request may have `from` beside `float`. No table
+-- changes: by this step, CheckAllUpgraded() tells the nodes that can read them.
