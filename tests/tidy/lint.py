@@ -19,7 +19,7 @@ import subprocess
 import sys
 
 LAST_UNLINTED = "ebc1711"
-LAST_LINTED = "fc710236"  # To make CI quicker, name a later commit at which all files have passed.
+LAST_LINTED = "519ef24b"  # To make CI quicker, name a later commit at which all files have passed.
 ANALYSIS = "deep" if os.environ.get("SF_LONG") else "shallow"
 MIN_UNIT_FILES = 16
 SETTINGS = (".clang-tidy", ".flake8", ".eslintrc.json")
