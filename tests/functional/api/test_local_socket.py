@@ -102,8 +102,10 @@ class LocalSocket(ThreeNodes):
 
     def test_reads_with_fields_print_the_same_as_on_the_public_port(self):
         public = ("--apiurl", self.first.url, "--namespace", "system", "--key", SYSTEM_KEY)
-        for words in (("instance", "list", "--all"), ("network", "list", "--all"), ("namespace", "list"),
-                      ("events", "team", "--since", "1h", "--limit", "1")):
+        # The event of the team's own login may be stored between the two reads.
+        events = "events", "team", "--by", "system", "--since", "1h", "--limit", "1"
+        self.assertEqual(2, len(local(self.first, *events).splitlines()))
+        for words in (("instance", "list", "--all"), ("network", "list", "--all"), ("namespace", "list"), events):
             self.assertEqual(run_on(self.first, SF, *public, *words).stdout, local(self.first, *words), words)
 
     def test_an_invitation_names_the_public_addresses(self):

@@ -4,6 +4,7 @@
 from support import disk_images
 from support.cluster import cluster, core, slow, wait_for
 from support.image_server import Stall
+from support.openapi import EVENTS_OF_CHANGES
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
@@ -128,7 +129,7 @@ class Placement(ThreeNodes):
     def test_a_dry_run_answers_the_ranking_and_creates_nothing(self):
         network = self.client.call("POST", "/networks", {
             "name": "dry", "netblock": "10.9.0.0/24", "provide_dhcp": False, "provide_nat": False})
-        tables = ("instances", "instance_disks", "interfaces", "addresses", "ports", "artifacts", "events")
+        tables = ("instances", "instance_disks", "interfaces", "addresses", "ports", "artifacts", EVENTS_OF_CHANGES)
         before = [self.count(table) for table in tables]
         plan = self.plan(network=[{"network_uuid": network["uuid"]}])
         self.assertEqual({"node", "filters", "left_out", "ranked"}, set(plan))
