@@ -76,9 +76,12 @@ class Bed:
             cgroups.kill_and_remove(self.cgroup)
             subprocess.run(["ip", "link", "del", self.machine_link], stderr=subprocess.DEVNULL)
             self.claim_link.unlink()
+        self.remove_files()
+        self.number = None
+
+    def remove_files(self):
         # The hosts' mounts are not visible here. --one-file-system protects them if that changes.
         subprocess.run(["rm", "-rf", "--one-file-system", str(self.dir)], check=True)
-        self.number = None
 
     # ---- names and addresses -------------------------------------------------------------------
 
