@@ -62,6 +62,7 @@ TEST_CASE("WorkerPool: a job belongs to the request that submitted it, the next 
     done.count_down();
   }));
   done.wait();
+  pool.Stop();  // ThreadSanitizer sees a join, but not the end of a wait inside libstdc++.
   CHECK(first == "r1");
   CHECK(second.empty());
 }
