@@ -9,7 +9,7 @@
 
 namespace sf::reconcile {
 
-/// What the nodes of a restart need from the rest of the daemon.
+/// The daemon supplies these functions, and a node calls them while it restarts an instance.
 struct RestartSteps {
   /// See control::CompleteRestart().
   std::function<Result<void>(const Instance& seen, store::Finish)> complete;

@@ -13,8 +13,8 @@
 // disk must not be shared until `sf build` has cleaned it. The blob records whose they are.
 //
 // That concerns only the namespaces that manage their owner. Any other one may have uploaded the
-// same bytes, and must not learn of the blob. Nobody can mark the file of another, because each
-// snapshot ends with its own UUID, and so is a new blob.
+// same bytes, and must not learn of the blob. A tenant cannot mark another tenant's file,
+// because each snapshot ends with its own UUID, and so is a new blob.
 namespace sf::store {
 
 /// Call it for each new copy of a disk of `instance`, before it becomes a version. A data disk that

@@ -260,7 +260,7 @@ class Browser:
         }})()""")
 
     def set_date(self, name, day):
-        """Sets or clears the date field `name`. What one would type there depends on the browser's language."""
+        """Sets or clears the date field `name`. It does not type, because the date format varies by language."""
         self.js(f"""(() => {{
           const one = document.querySelector('[name="{name}"]');
           one.value = "{day or ''}";
