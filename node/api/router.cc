@@ -175,8 +175,11 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
     const QueryOptions options = TRY(ReadQueryOptions(route, request));
     if (route.is_delegable && delegate_ && caller.via.empty() && !caller.read_only) {
       auto delegated = delegate_(route, request, caller);
-      if (!delegated || delegated->has_value()) rows_.Invalidate();
-      if (auto response = TRY(std::move(delegated))) return *std::move(response);
+      if (!delegated) rows_.Invalidate();
+      if (auto response = TRY(std::move(delegated))) {
+        NoteOutcome(*response);
+        return *std::move(response);
+      }
     }
     caller = TRY(Admit(route, request, std::move(caller)));
     const ActorScope acting(ActorOf(caller, request));
@@ -196,8 +199,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
       HideContents(*route.answer, response);
     const bool dry_run =
         route.request->Find("dry_run") != nullptr && ReadField<bool>(call.body, "dry_run") == true;
-    // Another node may have made the change: for this call, or just before it.
-    if (uses_rows && !reads && !dry_run) rows_.Invalidate();
+    if (uses_rows && !reads && !dry_run) NoteOutcome(response);
     // The answer of another node has its warnings already.
     const bool warned = std::ranges::any_of(response.headers, [](const auto& header) {
       return http::EqualIgnoringCase(header.first, "Warning") && header.second.starts_with("299");
@@ -214,6 +216,15 @@ Result<http::Response> Router::Dispatch(const http::Request& request, Routing& r
     return refusal;
   }
   return Because(Reason::kUnknownPath, Fail(Code::kNotFound, "path not found"));
+}
+
+// A refusal counts too, because its cause may be a change that another node has just made.
+void Router::NoteOutcome(const http::Response& response) const {
+  if (response.status == 503) {
+    rows_.Invalidate();  // The database may be down, and reads must not wait for it.
+  } else {
+    rows_.NoteChange();
+  }
 }
 
 Result<Caller> Router::Identify(Access access, const http::Request& request) const {

@@ -69,6 +69,8 @@ class Router {
   static http::Response Refuse(const http::Request& request, const Error& error);
   void NoteAnswer(const Route* matched, const http::Request& request, int status,
                   std::chrono::nanoseconds took) const;
+  /// Makes later reads show what the response to a change has told its client.
+  void NoteOutcome(const http::Response& response) const;
   /// Finds the caller without waiting for the rows. Their key may be gone by now.
   Result<Caller> Identify(Access access, const http::Request& request) const;
   /// Checks the caller's key and rights by the current rows.

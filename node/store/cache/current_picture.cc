@@ -22,9 +22,13 @@ Reading CurrentPicture::Read(Heartbeats heartbeats) {
   std::unique_lock lock(mutex_);
   Times needed{.rows = ValidSince(kMaxAge)};
   if (heartbeats == Heartbeats::kNeeded) needed.heartbeats = needed.rows;
+  const Clock::time_point changed = changed_;
   while (as_of_.Precede(needed) && !away_) {
     Request(needed);
-    if (!reading_ || done_.wait_until(lock, *reading_ + kPatience) == std::cv_status::timeout) {
+    if (!reading_) break;
+    if (as_of_.rows < changed) {
+      done_.wait(lock);
+    } else if (done_.wait_until(lock, *reading_ + kPatience) == std::cv_status::timeout) {
       break;
     }
   }
@@ -78,6 +82,11 @@ bool CurrentPicture::away() const {
 void CurrentPicture::Invalidate() {
   const std::lock_guard lock(mutex_);
   invalidated_ = Clock::now();
+}
+
+void CurrentPicture::NoteChange() {
+  const std::lock_guard lock(mutex_);
+  changed_ = invalidated_ = Clock::now();
 }
 
 void CurrentPicture::Refresh() {

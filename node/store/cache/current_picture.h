@@ -68,7 +68,8 @@ class CurrentPicture {
   /// must belong to.
   CurrentPicture(Store& store, const NodeId& self, std::string cluster_id, Picture remembered);
 
-  /// For requests. Waits at most kPatience, and not at all while the database is known to be away.
+  /// For requests. Waits at most kPatience, except after NoteChange(), and not at all while the
+  /// database is known to be away.
   Reading Read(Heartbeats heartbeats = Heartbeats::kUnused);
   /// The last picture, without waiting.
   Rows Last() const;
@@ -86,6 +87,9 @@ class CurrentPicture {
 
   /// Another node may have changed rows. Later reads will include that change.
   void Invalidate();
+  /// A client is about to hear of a change. Later reads wait for it however slow the database is,
+  /// because the client would take the older rows for the result.
+  void NoteChange();
   /// Invalidates the cache and reads it in the background, so that the listener hears of a change.
   void Refresh();
   /// `listener` is also called when the database is back. It must not block, or use the cache.
@@ -121,6 +125,7 @@ class CurrentPicture {
   Times as_of_;   ///< of picture_
   Times wanted_;  ///< The worker reads until as_of_ has reached these.
   Clock::time_point invalidated_ = Clock::now();
+  Clock::time_point changed_ = Clock::time_point::min();
   std::optional<Clock::time_point> reading_;  ///< when the current reading began
   std::function<void()> listener_;
   bool away_ = false;  ///< the last reading failed
