@@ -3,6 +3,7 @@
 #include <thread>
 
 #include <atomic>
+#include <future>
 #include "node/store/cache/current_picture.h"
 #include "node/store/cache/picture_reader.h"
 #include "node/store/metadata.h"
@@ -142,6 +143,22 @@ TEST_CASE("PictureReader: the changes of a long transaction are read when it end
     return {};
   }));
   CHECK(reader.Read().instances.at(slow)->error_message == "changed");
+}
+
+TEST_CASE("PictureReader: a picture has either an instance or its successor", "[host]") {
+  sf::test::TestStore store;
+  const InstanceId first = store.Make();
+  auto replaced = std::async(std::launch::async, [&]() -> Result<void> {
+    constexpr int kReplacements = 100;
+    Instance old = TRY(store.instances.Find(first));
+    for (int i = 0; i < kReplacements; ++i)
+      old = TRY(store.instances.Replace(old, store.Wanted(), store.Ranked({"n1"}), {}));
+    return {};
+  });
+  // A new reader reads every row, so many replacements fall between its list and its rows.
+  while (replaced.wait_for(0s) != std::future_status::ready)
+    REQUIRE(store.Rows().instances.size() == 1);
+  REQUIRE(replaced.get());
 }
 
 TEST_CASE("PictureReader: remembered objects that no longer exist are dropped by the first reading",

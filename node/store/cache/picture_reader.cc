@@ -23,10 +23,12 @@ constexpr char kLongAgo[] = "1971-01-01 00:00:00";
 
 // For each changed row: the kind of its object, the object's key, the time of the change, and the
 // row's own key. An interface is part of its instance. If the clock was set back, older rows are
-// ahead of it, and all of them are listed.
+// ahead of it, and all of them are listed. The time of an instance that is not ending has the
+// suffix " live".
 constexpr char kChanges[] =
     "SELECT 'now', '', CAST(NOW(6) AS CHAR), CAST(UNIX_TIMESTAMP(NOW(6)) AS CHAR)"
-    " UNION ALL SELECT 'instance', uuid, CAST(changed_at AS CHAR), uuid FROM instances"
+    " UNION ALL SELECT 'instance', uuid, CAST(CONCAT(changed_at,"
+    " IF(state IN ('delete-wait', 'deleted'), '', ' live')) AS CHAR), uuid FROM instances"
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
     " UNION ALL SELECT 'instance', instance_uuid, CAST(changed_at AS CHAR), uuid FROM interfaces"
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
@@ -135,24 +137,20 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   const bool whole = begun >= whole_due_;
   const auto next_whole = whole ? begun + kWholePeriod : whole_due_;
   whole_due_ = begun;  // in case this fails
-  Changes changes = TRY(ReadChanges(last, whole));
+  Changes changes;
   Objects& objects = changes.objects;
-  if (whole) {
-    AddMissing(last.instances, changes.present.instances, objects.instances);
-    AddMissing(last.networks, changes.present.networks, objects.networks);
-    AddMissing(last.keys, changes.present.namespaces, objects.namespaces);
-  }
-  // The reach of a network for jobs may be derived from the cluster's list.
-  if (changes.cluster.default_reach != last.cluster.default_reach) {
-    for (const auto& [id, network] : last.networks) {
-      if (network->name == kJobsNetwork) objects.networks.insert(id.value);
-    }
-  }
-  // A group may have passed to another lab file.
-  if (changes.labs != labs_ || (!labs_.empty() && changes.groups != groups_))
-    TRY(FindMovedDeadlines(last, objects.instances));
-  Picture picture = last;
-  TRY(RenewInstances(objects.instances, picture));
+  Picture picture;
+  // If an instance is replaced between the list of changes and the reading of its row, the list
+  // lacks its successor. The picture would then have neither, so the changes are listed again.
+  const auto has_just_ended = [&](const std::string& uuid) {
+    return changes.live_instances.contains(uuid) && !picture.instances.contains(InstanceId(uuid));
+  };
+  do {
+    changes = TRY(ReadChanges(last, whole));
+    TRY(AddUnlistedChanges(last, whole, changes));
+    picture = last;
+    TRY(RenewInstances(objects.instances, picture));
+  } while (std::ranges::any_of(objects.instances, has_just_ended));
   TRY(RenewNetworks(objects.networks, picture));
   TRY(RenewKeys(objects.namespaces, picture));
   if (!objects.namespaces.empty()) {
@@ -217,6 +215,7 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(const Picture& last, b
                                  : objects.namespaces;
     };
     of_kind(changes.present).insert(row.Text(1));
+    if (row.Text(2).ends_with(" live")) changes.live_instances.insert(row.Text(1));
     const std::string key = kind + row.Text(3);
     const auto known = times_.find(key);
     if (known == times_.end() || known->second != row.Text(2)) {
@@ -227,6 +226,26 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(const Picture& last, b
   changes.tasks.kept_disks =
       changes.kept == kept_ ? last.tasks.kept_disks : TRY(store_.kept_disks.DeadlinesOn(self_));
   return changes;
+}
+
+Result<void> PictureReader::AddUnlistedChanges(const Picture& last, bool whole,
+                                               Changes& changes) const {
+  Objects& objects = changes.objects;
+  if (whole) {
+    AddMissing(last.instances, changes.present.instances, objects.instances);
+    AddMissing(last.networks, changes.present.networks, objects.networks);
+    AddMissing(last.keys, changes.present.namespaces, objects.namespaces);
+  }
+  // The reach of a network for jobs may be derived from the cluster's list.
+  if (changes.cluster.default_reach != last.cluster.default_reach) {
+    for (const auto& [id, network] : last.networks) {
+      if (network->name == kJobsNetwork) objects.networks.insert(id.value);
+    }
+  }
+  // A group may have passed to another lab file.
+  if (changes.labs != labs_ || (!labs_.empty() && changes.groups != groups_))
+    TRY(FindMovedDeadlines(last, objects.instances));
+  return {};
 }
 
 Result<void> PictureReader::FindMovedDeadlines(const Picture& last, Keys& instances) const {

@@ -41,6 +41,7 @@ class PictureReader {
     std::map<std::string, std::string> times;  ///< of each row, by its key
     Objects objects;                           ///< those with changed rows
     Objects present;                           ///< those that have rows
+    Keys live_instances;                       ///< those that were not ending
     ClusterRows cluster;
     Tasks tasks;
     std::string groups;  ///< differs after each change of a group
@@ -50,6 +51,8 @@ class PictureReader {
   };
 
   Result<Changes> ReadChanges(const Picture& last, bool whole) const;
+  /// Adds the objects whose rows are gone, or do not show their change.
+  Result<void> AddUnlistedChanges(const Picture& last, bool whole, Changes& changes) const;
   /// Adds the `instances` whose lab file has another deadline now. Their rows do not show that.
   Result<void> FindMovedDeadlines(const Picture& last, Keys& instances) const;
   Result<void> RenewInstances(const Keys& uuids, Picture& picture) const;
