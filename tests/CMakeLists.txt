@@ -31,6 +31,26 @@ function(sf_add_cases name label)
     PROPERTIES LABELS ${label} TIMEOUT 1800 FAIL_REGULAR_EXPRESSION "No test cases matched|Invalid Filter")
 endfunction()
 
+# These take longest to compile, and Ninja begins with the first target.
+# Files that use a database have their own batch, because rows and the kernel's objects share names such as Network.
+file(GLOB SF_HOST_SOURCES CONFIGURE_DEPENDS host/*.cc)
+foreach(source IN LISTS SF_HOST_SOURCES)
+  file(STRINGS ${source} uses_database REGEX "^#include .*(counters|private_mariadb|test_networks|test_store)\\.h")
+  if(uses_database)
+    list(APPEND SF_HOST_DATABASE ${source})
+  else()
+    list(APPEND SF_HOST_OTHERS ${source})
+  endif()
+endforeach()
+sf_batches(SF_HOST_DATABASE host_database ALL ${SF_HOST_DATABASE})
+sf_batches(SF_HOST_OTHERS host_others ALL ${SF_HOST_OTHERS})
+add_executable(host_tests EXCLUDE_FROM_ALL ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
+target_link_libraries(host_tests PRIVATE sf_test_main sf_commands)
+target_link_options(host_tests PRIVATE LINKER:--wrap=nft_run_cmd_from_buffer) # for host/nftables_calls.cc
+target_compile_options(host_tests PRIVATE -O0)
+sf_use_precompiled(host_tests sf_test_headers)
+add_dependencies(host_tests sf-services)
+
 add_custom_target(unit_tests)
 
 # sf_unit_tests(FOLDER LIBRARY [SOURCE...]): makes unit/<last part of FOLDER>_tests, and a target of this name.
@@ -90,25 +110,6 @@ target_link_libraries(sim_seeds PRIVATE sf_sim)
 sf_add_cases(sim sim)
 add_test(NAME sim_seeds COMMAND sim_seeds --short)
 set_tests_properties(sim_seeds PROPERTIES LABELS sim)
-
-# Files that use a database have their own batch, because rows and the kernel's objects share names such as Network.
-file(GLOB SF_HOST_SOURCES CONFIGURE_DEPENDS host/*.cc)
-foreach(source IN LISTS SF_HOST_SOURCES)
-  file(STRINGS ${source} uses_database REGEX "^#include .*(counters|private_mariadb|test_networks|test_store)\\.h")
-  if(uses_database)
-    list(APPEND SF_HOST_DATABASE ${source})
-  else()
-    list(APPEND SF_HOST_OTHERS ${source})
-  endif()
-endforeach()
-sf_batches(SF_HOST_DATABASE host_database ALL ${SF_HOST_DATABASE})
-sf_batches(SF_HOST_OTHERS host_others ALL ${SF_HOST_OTHERS})
-add_executable(host_tests EXCLUDE_FROM_ALL ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
-target_link_libraries(host_tests PRIVATE sf_test_main sf_commands)
-target_link_options(host_tests PRIVATE LINKER:--wrap=nft_run_cmd_from_buffer) # for host/nftables_calls.cc
-target_compile_options(host_tests PRIVATE -O0)
-sf_use_precompiled(host_tests sf_test_headers)
-add_dependencies(host_tests sf-services)
 
 # These stages change the machine that they run on, so only tests/run starts them, on test hosts that it makes.
 foreach(stage host functional package)

@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps a run of pytest apart from the user's clusters, and removes its test hosts however it ends."""
+"""Keeps a run of pytest apart from the user's clusters, and removes the test hosts of each module however it ends."""
 
 import os
 import pathlib
 import signal
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import pytest
 
 from support.against import settings
 
-pytest_plugins = ("processor_time", "selection", "steps", "unittest_cases")
+pytest_plugins = ("load_limit", "processor_time", "selection", "steps", "timeouts", "unittest_cases")
 TESTS = pathlib.Path(__file__).resolve().parent
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -29,9 +30,8 @@ def pytest_configure(config: pytest.Config) -> None:
     elif not os.environ.get("SF_ISOLATED"):
         config.pluginmanager.getplugin("capturemanager").stop_global_capturing()
         os.execv(TESTS / "isolated", ["isolated", sys.executable, *sys.orig_argv[1:]])
-    if hasattr(config, "workerinput"):  # Each worker of xdist has its own hosts and logs.
+    if hasattr(config, "workerinput"):  # Each worker of xdist has its own hosts.
         os.environ.pop("SF_HOSTS_DIR", None)
-        os.environ["SF_LANE"] = config.workerinput["workerid"]
     for number in SIGNALS:
         signal.signal(number, interrupt)
 
@@ -48,6 +48,13 @@ def interrupt(*_: object) -> None:
     for number in SIGNALS:
         signal.signal(number, lambda *_: None)
     raise KeyboardInterrupt
+
+
+@pytest.fixture(scope="module", autouse=True)
+def new_hosts() -> Iterator[None]:
+    from support.cluster import LEFTOVERS  # It reads SF_AGAINST, which is not set when this file is loaded.
+    with LEFTOVERS:
+        yield
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:

@@ -10,7 +10,7 @@ import re
 import sys
 from xml.etree import ElementTree
 
-passed, seconds = 0, collections.Counter()
+passed, seconds = set(), collections.Counter()
 for path in map(pathlib.Path, sys.argv[1:]):
     writer = path.name.rsplit(".", 2)[0]
     for case in ElementTree.parse(path).iter("testcase"):
@@ -22,9 +22,9 @@ for path in map(pathlib.Path, sys.argv[1:]):
         if {"failure", "error"} & {child.tag for child in case}:
             print("failed", module)
         elif (skip := case.find("skipped")) is None:
-            passed += 1
+            passed.add((name, case.get("name")) if functional else case)  # A flaky module runs twice.
         elif part := re.match(r"the tests of the (\w+) need .*", skip.get("message", "")):
             print("skipped", part[1], part[0])
-print("passed", passed)
+print("passed", len(passed))
 for module, used in seconds.items():
     print("took", module, round(used))

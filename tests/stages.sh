@@ -7,21 +7,22 @@
 # A stage's tier, its group, and what it needs.
 #   tier    run: in plain tests/run; ci: with --ci. The others run by name, as tests/gate does. A stage of both tiers has
 #           marks beside its cases.
-#   group   In a tier, its members run side by side.
+#   group   In a tier, its members run side by side. Daemons miss their deadlines on a busy machine, so nothing that
+#           only computes, such as a compiler or a linter, belongs to the group "hosts".
 #   needs   those of vagrant/require, "compiler" or "micromamba"
 stage_table() {
   cat <<'TABLE'
 format         run     sources  packages:format program:clang-format-22
 tidy           run     sources  packages:tidy program:/usr/bin/python3
+lint           ci      sources  apt packages:lint compiler
 build          run,ci  sources  compiler
-unit           run     tests    compiler packages:unit program:qemu-img program:isoinfo
-sim            run     tests    compiler packages:unit
-host           run,ci  tests    hosts compiler packages:host
-scripts        ci      tests    hosts packages:package packages:format packages:tidy
-package        ci      tests    hosts compiler packages:systemd
-functional     run,ci  tests    hosts compiler packages:functional
-trixie         ci      tests    hosts micromamba packages:bootstrap
-lint           ci      tests    apt packages:lint compiler
+unit           run     units    compiler packages:unit program:qemu-img program:isoinfo
+sim            run     units    compiler packages:unit
+host           run,ci  hosts    hosts compiler packages:host
+scripts        ci      hosts    hosts packages:package packages:format packages:tidy
+package        ci      hosts    hosts compiler packages:systemd
+functional     run,ci  hosts    hosts compiler packages:functional
+trixie         -       -        hosts micromamba packages:bootstrap
 quickstart     -       -        hosts compiler packages:quickstart packages:page packages:pytest
 cppcheck       -       -        packages:lint program:cppcheck
 fuzz           -       -        compiler packages:sanitizers
@@ -82,15 +83,15 @@ bed() {
   export SF_TEST_SQL_URL=${BED_SQL_URL%/*}/sf_test
 }
 
-# The number of lanes of the functional tests: two for each processor, because tests mostly wait, but only one
-# with the slow cases, which compute. Each lane gets 2 GB of the free memory and 5 GB of the free disk. Beyond eight
-# lanes, the longest module decides when the tests end.
+# The number of lanes of the functional tests: three for two processors, because tests often wait, but only two with
+# the slow cases, which compute. Each lane gets 2 GB of the free memory and 5 GB of the free disk. Beyond eight
+# lanes, the longest module decides when the tests end. tests/plugins/load_limit.py pauses lanes if the load is high.
 lanes() {
-  local each=2 memory disk
-  [ -z "${SF_LONG:-}" ] || each=1
+  local for_two=3 memory disk
+  [ -z "${SF_LONG:-}" ] || for_two=2
   memory=$(awk '/^MemAvailable:/ { print int($2 / 2e6) }' /proc/meminfo)
   disk=$(($(df --output=avail -BGB /var/tmp | tr -dc 0-9) / 5))
-  printf '%s\n' $((each * $(nproc))) "$memory" "$disk" 8 | sort -n | head -n 1 | sed 's/^0$/1/'
+  printf '%s\n' $((for_two * $(nproc) / 2)) "$memory" "$disk" 8 | sort -n | head -n 1 | sed 's/^0$/1/'
 }
 
 # A new name for a JUnit file of this stage or module. tests/run sums these files.
@@ -128,14 +129,14 @@ stage_lint() {
   tests/tidy/lint.py build/dev
 }
 
-# Makes beforehand what the later stages need, so that they do not wait for each other.
+# Makes beforehand what the later stages need, so that nothing is compiled beside their cases.
 stage_build() {
-  local targets=(unit_tests sim_tests sim_seeds host_tests functional_programs)
+  local targets=(unit_tests sim_tests sim_seeds host_tests functional_programs) status=0
   if will_run functional; then
     make_guests &
   fi
-  local status=0
   build "$preset" "${targets[@]}" || status=$?
+  if will_run package; then build "$preset" deb || status=$?; fi
   if will_run functional; then wait $!; fi
   return "$status"
 }
@@ -225,25 +226,49 @@ stage_quickstart() {
 
 stage_installation() { run_pytest --capture=no tests/package/test_scripts.py::test_installation; }
 
-# pytest exits with 5 if no case is selected. tests/run fails the stage if none has run at all.
 stage_functional() {
-  local file status=0 workers marks='not alone'
+  local chosen=("${@/#/--only=}") workers=0 status=0
   case $tier in
-    run) marks+=' and not slow and not gate and core' ;;
-    ci) marks+=' and not slow and not gate and not core' ;;
+    run) chosen+=(--tier core) ;;
+    ci) chosen+=(--tier ci) ;;
+    *) [ -z "$is_gate" ] || chosen+=(--tier core --tier gate) ;;
   esac
-  if [[ $# = 1 && $1 = *test_* ]]; then workers=0; else workers=$(lanes); fi
-  functional_tests "${@/#/--only=}" -m "$marks" -n "$workers" --dist loadfile --max-worker-restart 0 ||
+  [[ $# = 1 && $1 = *test_* ]] || workers=$(lanes)
+  functional_modules "$workers" "${chosen[@]}" -m 'not alone' || status=1
+  [ -n "$tier" ] || functional_modules 0 "${chosen[@]}" -m alone || status=1
+  if [ "$(wc -l <"$flaky")" -ge 3 ]; then
+    echo "FAILED: three modules or more are flaky"
+    status=1
+  fi
+  return $status
+}
+
+# functional_modules WORKERS OPTION...: runs them side by side, and then alone each one that has timed out.
+functional_modules() {
+  local postponed first status=0
+  postponed=$logs/timeouts/$(date +%s%N)
+  # pytest exits with 5 if no case is selected. tests/run fails the stage if none has run at all.
+  functional_tests "${@:2}" -n "$1" --dist loadfile --max-worker-restart 0 --postpone-timeouts "$postponed" ||
     [ $? = 5 ] || status=1
-  [ -z "$tier" ] || return $status
-  # Some of these make large beds, so each module gets a new process.
-  marks=alone
-  [ -n "${SF_LONG-}" ] || marks+=' and not slow'
-  for file in $(pytest-3 tests/functional "${@/#/--only=}" -m "$marks" --collect-only -qq | grep -oP '^\S+(?=: \d+$)'); do
-    SF_LANE=alone functional_tests "${@/#/--only=}" -m "$marks" -k "${file##*/}" || status=1
+  for first in "$postponed"/*; do
+    [ ! -d "$first" ] || run_again "$first" "${@:2}" || status=1
   done
   return $status
 }
+
+# run_again DIRECTORY OPTION...: the directory has the failure of the module after which it is named.
+run_again() {
+  local first=$1 second=$1.again module=${1##*/} pid status=0
+  echo "$module has timed out, and runs again when the other stages have ended: see $first"
+  for pid in "${running[@]}"; do tail --pid="$pid" -f /dev/null; done
+  mkdir "$second"
+  keep_daemon_logs "$module" "$first"
+  run_pytest tests/functional "${@:2}" --module "$module" | tee "$second/pytest.log" || status=1
+  keep_daemon_logs "$module" "$second"
+  [ $status = 0 ] && echo "flaky: $(head -n 1 "$first/pytest.log"); logs: $first and $second" >>"$flaky"
+}
+
+keep_daemon_logs() { [ ! -d "build/$preset/functional/$1" ] || cp -rT "build/$preset/functional/$1" "$2"; }
 
 # Sends random requests to every route of a node with sanitizers. A finding ends the node.
 stage_api_fuzz() { build asan sf-node && preset=asan run_pytest tests/functional/api/fuzz_api.py; }

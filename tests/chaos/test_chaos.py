@@ -9,7 +9,7 @@ import time
 
 from support import disk_images
 from breakable_node import BreakableNode
-from support.cluster import LOGS, cluster, wait_for
+from support.cluster import cluster, logs, wait_for
 from faults import Faults
 from ledger import Ledger, read_rows
 from load import Load
@@ -39,7 +39,7 @@ class Chaos(ThreeNodes):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.story = open(LOGS / "chaos.log", "a", encoding="utf-8")
+        cls.story = open(logs() / "chaos.log", "a", encoding="utf-8")
         cls.addClassCleanup(cls.story.close)
         for node in cls.nodes:
             node.wanted = True

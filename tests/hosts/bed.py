@@ -55,14 +55,19 @@ class Bed:
         self.down()
 
     def up(self, whole, bare, docker, linked, quick):
+        """Boots only infra."""
         self.size, self.bare, self.docker, self.linked, self.quick = whole + bare, bare, docker, linked, quick
         self.claim_number()
         (self.dir / "infra/www").mkdir(parents=True)
+        if quick:
+            subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "-o", "mode=755", "tmpfs", self.memory], check=True)
         subprocess.run([pathlib.Path(__file__).resolve().parents[2] / "node/package/libexec/load-database-profile"], check=True)
-        infra, *hosts = self.all()
-        infra.boot()
+        self.host("infra").boot()
         if linked:
             self.link_machine()
+
+    def boot_hosts(self):
+        hosts = self.all()[1:]
         # Each step for all hosts, so that they boot in parallel.
         for step in (Host.switch_on, Host.plug_in, Host.wait_until_up):
             for host in hosts:
@@ -80,6 +85,8 @@ class Bed:
         self.number = None
 
     def remove_files(self):
+        if self.memory.is_mount():
+            subprocess.run(["umount", "--lazy", self.memory], check=True)
         # The hosts' mounts are not visible here. --one-file-system protects them if that changes.
         subprocess.run(["rm", "-rf", "--one-file-system", str(self.dir)], check=True)
 
@@ -88,6 +95,11 @@ class Bed:
     @property
     def cgroup(self):
         return f"shakenfist-bed-{self.number}"
+
+    @property
+    def memory(self):
+        """A quick bed keeps /etc and the databases here, because disks need seconds to make and remove their files."""
+        return self.dir / "memory"
 
     @property
     def prefix(self):

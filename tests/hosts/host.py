@@ -179,6 +179,8 @@ class Host:
             "HOST_DOCKER": "1" if self.bed.docker and not self.bare else "",
             "HOST_BARE": "1" if self.bare else "",
             "HOST_QUICK": "1" if self.bed.quick else "",
+            "HOST_MEMORY": str(self.bed.memory / self.name) if self.bed.quick else "",
+            "HOST_CACHE": os.environ.get("SF_HOSTS_CACHE", ""),
             "HOST_CGROUPS": " ".join(f"{h.mount}:{h.type}:{h.options}"
                                      for h in cgroups.hierarchies()),
             "BED_HOSTS": " ".join(f"{h.address}={h.name}" for h in self.bed.all()),

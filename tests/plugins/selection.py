@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Skips the slow cases unless they are wanted, and selects functional cases by the names that tests/run takes."""
+"""Skips the slow cases unless they are wanted, and selects functional cases by name and by tier."""
 
 import os
 
 import pytest
 
+TIERS = ("core", "ci", "gate")
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--only", action="append", metavar="NAME",
                      help="only these functional cases: networks, test_nat, test_nat.Nat; ~NAME leaves some out")
+    parser.addoption("--module", help="of the chosen cases, only those of this module: networks.test_nat")
+    parser.addoption("--tier", action="append", choices=TIERS, help="only the cases of these tiers")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -23,10 +27,15 @@ def covers(name: str, item: pytest.Item) -> bool:
     return any(f"{each}.".startswith(f"{name}.") for each in (path.replace("/", "."), path.partition("/")[2]))
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    if not config.option.only:
-        return
+def tier_of(item: pytest.Item) -> str:
+    if item.get_closest_marker("slow"):
+        return "slow"
+    if item.get_closest_marker("alone"):
+        return "gate"
+    return next((mark.name for mark in item.iter_markers() if mark.name in TIERS), "ci")
+
+
+def named(config: pytest.Config, items: list[pytest.Item]) -> list[pytest.Item]:
     chosen: dict[pytest.Item, None] = {}
     left_out: set[pytest.Item] = set()
     for name in config.option.only:
@@ -38,4 +47,14 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             left_out.update(cases)
         else:
             chosen |= dict.fromkeys(cases)
-    items[:] = [item for item in chosen if item not in left_out]
+    return [item for item in chosen if item not in left_out]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if config.option.only:
+        items[:] = named(config, items)
+    if config.option.module:
+        items[:] = [item for item in items if covers(config.option.module, item)]
+    if config.option.tier:
+        items[:] = [item for item in items if tier_of(item) in config.option.tier]

@@ -147,7 +147,7 @@ def main():
              *(f for path, text in pages.items() for f in check_names(path, text, files)),
              *check_commands({path: text for path, text in pages.items()
                               if re.fullmatch(r"(README|docs/.*)\.md", path)}, reader(root)),
-             *check_anchors(pages), *check_contents(pages), *check_cluster_names(files, reader(root)),
+             *check_anchors(pages), *check_contents(pages),
              *(f for path in files for f in check_mentions(path, text_of(root / path), pages))]
     found.sort()
     for path, line, message in found:
@@ -248,16 +248,6 @@ def check_mentions(path, text, pages):
             yield path, number, f"there is no page '{page}'"
         elif heading and f"# {heading}\n" not in pages[page]:
             yield path, number, f"{page} has no heading '{heading}'"
-
-
-def check_cluster_names(files, read):
-    """Checks that no two functional modules name a cluster alike. In one lane, they would share its database."""
-    owners = {}
-    for path in (path for path in files if re.fullmatch(r"tests/functional/.*\.py", path)):
-        for number, line in enumerate(read(path).split("\n"), 1):
-            for name in re.findall(r'(?:^    prefix\b[\w, ]* = |\bNode\(.*\bname=)"([\w-]+)"', line):
-                if owners.setdefault(name, path) != path:
-                    yield path, number, f"{owners[name]} also has a cluster '{name}'"
 
 
 def check_file(path, text):

@@ -96,13 +96,6 @@ class Rules(unittest.TestCase):
         self.assertEqual([("x.cc", 1, "there is no page 'docs/b.md'"), ("x.cc", 2, "docs/a.md has no heading 'Gone'")],
                          list(check.check_mentions("x.cc", '// docs/b.md\n"see \\"Gone\\" in docs/a.md"', pages)))
 
-    def test_two_modules_cannot_share_a_database(self):
-        first, second = "tests/functional/test_a.py", "tests/functional/test_b.py"
-        files = {first: '    prefix, port = "old", 1\n    prefix = "old"\n',
-                 second: '    prefix = "new"\nnode = Node(cluster().bed, "h3", name="old")\n'}
-        self.assertEqual([(second, 2, f"{first} also has a cluster 'old'")],
-                         list(check.check_cluster_names(files, files.get)))
-
     def test_the_readme_lists_each_page(self):
         pages = {"README.md": "[B](docs/b.md)\n| [A](docs/a.md) | Why? |\n", "docs/a.md": "", "docs/b.md": ""}
         self.assertEqual(["docs/b.md"], [path for path, _, _ in check.check_contents(pages)])

@@ -15,9 +15,10 @@ import unittest
 
 from support import disk_images, manual
 from support.case import guest
-from support.cluster import LOGS, LONG, SF, SYSTEM_KEY, Node, slow, wait_for
+from support.cluster import LONG, SF, SYSTEM_KEY, Node, gate, logs, slow, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 FLOATING_NETWORK = "192.168.93.0/24"  # must differ from other clusters on these hosts
 PATIENCE = 600  # seconds that tiny guests may take to boot on a busy machine
 # These commands change nothing. They are repeated until their output fits, because the cluster may still be at work.
@@ -74,7 +75,7 @@ class Sessions(ThreeNodes):
     def make(cls, host, name):
         """The nodes have the names of those in the quickstart."""
         node = Node(cls.bed, host, database=cls.database, port=cls.port, storage=f"/srv/{name}", **cls.options)
-        node.log = LOGS / f"{name}.log"
+        node.log = logs() / f"{name}.log"
         return node
 
     @classmethod

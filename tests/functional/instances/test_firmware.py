@@ -5,9 +5,9 @@ import json
 import pathlib
 
 from support.case import NodeTest
-from support.cluster import core
+from support.cluster import gate
 
-pytestmark = core
+pytestmark = gate
 OLD, NEW = b"Microsoft Windows Production PCA 2011", b"Windows UEFI CA 2023"
 PROBLEM = "lacks Microsoft's certificates of 2023"
 
@@ -16,7 +16,7 @@ class Firmware(NodeTest):
     on_victim = True
 
     def add_to_host(self, path: str, content: bytes) -> None:
-        file = self.bed.disk(self.node.host) / path.lstrip("/")
+        file = self.bed.proc(self.node.host) / "root" / path.lstrip("/")
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_bytes(content)
         self.addCleanup(file.unlink, missing_ok=True)

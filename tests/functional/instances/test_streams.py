@@ -14,12 +14,12 @@ import time
 import urllib.parse
 
 from support.case import guest
-from support.client import DEADLINE, patience
-from support.cluster import BOOT, HOSTS, SF, cluster, core, slow, wait_for
+from support.client import DEADLINE, WaitTimeout, patience
+from support.cluster import BOOT, SF, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 CLIENT = "h4"
 
 
@@ -80,7 +80,7 @@ class Stream:
         text, deadline = b"", time.monotonic() + patience(seconds)
         while not re.search(pattern, text):
             if time.monotonic() > deadline:
-                raise AssertionError(f"no {pattern} in {text}")
+                raise WaitTimeout(f"no {pattern} in {text}")
             kind, data = self.frame()
             if kind == 8:
                 raise AssertionError(f"closed: {data[2:].decode()}; before: {text}")
@@ -154,10 +154,10 @@ class Streams(ThreeNodes):
 
     def sf(self, *words, namespace="team"):
         """Starts sf on a host that is no node."""
-        environment = {"PATH": os.environ["PATH"], "SF_HOSTS_DIR": str(self.bed.dir), "HOME": "/nonexistent",
+        environment = {"PATH": os.environ["PATH"], "HOME": "/nonexistent",
                        "SHAKENFIST_API_URL": self.asked.url, "SHAKENFIST_NAMESPACE": namespace,
                        "SHAKENFIST_KEY": "secret"}
-        process = subprocess.Popen([str(HOSTS), "exec", CLIENT, "--", str(SF), *words], env=environment,
+        process = subprocess.Popen(self.bed.inside(CLIENT, str(SF), *words), env=environment,
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.addCleanup(self.end, process)
         return process
@@ -171,6 +171,7 @@ class Streams(ThreeNodes):
 
     # ---- the console -----------------------------------------------------------------------------
 
+    @core
     def test_a_command_runs_on_the_console(self):
         console = self.sf("instance", "console", "web1")
         output, errors = console.communicate(b"echo $((6 * 7)) is the answer\n", timeout=DEADLINE)
@@ -182,6 +183,7 @@ class Streams(ThreeNodes):
         wait_for(lambda: any(re.fullmatch(r"its console closed after \d+ s", event["message"])
                              for event in self.client.events(self.uuid)), 10, "the end is noted")
 
+    @core
     def test_the_owner_does_not_learn_the_key_or_the_address_of_an_administrator(self):
         self.open("screen", client=self.asked.client(), ref=self.uuid)
         event, = wait_for(lambda: [one for one in self.client.events(self.uuid) if "by system" in one["message"]],
@@ -216,11 +218,13 @@ class Streams(ThreeNodes):
         stream.send(b"GET /index.html HTTP/1.0\r\n\r\n")
         return stream.read(rb"uuid=\S+\n")
 
+    @core
     def test_two_networks_with_the_same_netblock_are_reached_at_once(self):
         for name, uuid in self.instances.items():
             for to in ("tcp/80", "tcp/80@front", "tcp/80@back"):
                 self.assertIn(f"uuid={uuid}".encode(), self.fetch(to, self.asked.client(name, "secret")))
 
+    @core
     def test_a_local_port_leads_to_the_instance(self):
         forward = self.sf("instance", "forward", "web1", "8080:80")
         self.assertEqual(b"127.0.0.1:8080 forwards to port 80 of web1; press Ctrl-C to stop\n",
@@ -287,6 +291,7 @@ class Streams(ThreeNodes):
 
     # ---- the screen ------------------------------------------------------------------------------
 
+    @core
     def test_the_screen_speaks_vnc_without_a_password(self):
         screen = self.open("screen")
         self.assertEqual(b"RFB 003.008\n", screen.read(rb"\n"))
@@ -329,6 +334,7 @@ class Streams(ThreeNodes):
         client = self.nodes[2].client("team", f"secret of {key}")
         return self.open(to, client=client), client
 
+    @core
     def test_a_stream_ends_if_its_key_is_replaced_or_deleted_or_expires(self):
         keys = "/auth/namespaces/team/keys"
         console, _ = self.open_with_key("job", "console")
@@ -363,6 +369,7 @@ class Streams(ThreeNodes):
                     first.close()
                     second.close()
 
+    @core
     def test_wrong_tickets_are_refused(self):
         path = self.ticket("tcp/80")
         claims, _, seal = path.removeprefix("/streams/").partition(".")
@@ -377,6 +384,7 @@ class Streams(ThreeNodes):
                 stream.close()
         self.assertEqual(426, self.client.bare("GET", path).status)
 
+    @core
     def test_wrong_targets_are_refused(self):
         for to, status in (("", 400), ("tcp/", 400), ("tcp/0", 400), ("tcp/65536", 400), ("tcp/ssh", 400),
                            ("floppy", 400), ("tcp/80@nowhere", 404)):

@@ -48,7 +48,7 @@ class VirtualHardware(NodeTest):
 
     @slow
     def test_a_large_guest_starts_on_a_host_without_the_cgroup_for_cpus(self):
-        settings = self.bed.disk(self.node.host) / "etc/libvirt/qemu.conf"
+        settings = self.bed.proc(self.node.host) / "root/etc/libvirt/qemu.conf"
         self.addCleanup(self.bed.hosts, "restart", self.node.host, "libvirtd")
         self.addCleanup(settings.write_text, settings.read_text())
         others = '"blkio", "cpuacct", "cpuset", "devices", "memory"'

@@ -43,7 +43,7 @@ class Sites(ThreeNodes):
         (self.folder / "pebble.json").write_text(json.dumps({"pebble": {
             "listenAddress": f"{self.infra}:14000", "managementListenAddress": f"{self.infra}:15000",
             "certificate": "pebble.pem", "privateKey": "pebble.key", "httpPort": 80, "tlsPort": 443}}))
-        with open(self.bed.disk("infra") / "etc/hosts", "a", encoding="utf-8") as names:
+        with open(self.bed.proc("infra") / "root/etc/hosts", "a", encoding="utf-8") as names:
             names.writelines(f"{self.bed.address(host)} {site}.example.com\n" for host, site in zip(self.hosts, SITES))
         self.enterContext(stand_ins.running(self.bed, "infra", "env", "-C", str(self.folder), "PEBBLE_VA_NOSLEEP=1",
                                             "usr/bin/pebble", "-config", "pebble.json"))

@@ -14,6 +14,7 @@ from support.small_disk import full_disk
 from support.three_nodes import ThreeNodes
 from support.times import timed
 
+pytestmark = gate
 SECRET = "s3cr3t-path"
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
 
@@ -125,13 +126,12 @@ class Notifications(ThreeNodes):
                 node.wait_problem(f"{self.second.name}: clock is (599|600) s ahead of that of {self.first.name}", 10)
             self.assertNotIn("behind", self.second.status()[1])
 
-    @gate
     def test_a_failed_restic_is_reported_once(self) -> None:
         node, password = self.first, "two $words"
         restic = ("env", f"RESTIC_PASSWORD={password}", "restic", "--no-cache", "--repo", "/srv/vault")
         self.addCleanup(self.bed.run, node.host, "rm", "-rf", "/srv/vault", "/srv/daily", "/srv/restic-cache",
                         "/etc/restic.env")
-        (self.bed.disk(node.host) / "etc/restic.env").write_text(
+        (self.bed.proc(node.host) / "root/etc/restic.env").write_text(
             '# off-site\nRESTIC_REPOSITORY=/srv/vault\nRESTIC_CACHE_DIR=/srv/restic-cache\n'
             f'RESTIC_PASSWORD="{password}"')
         self.enterContext(offsite_script(node, (ROOT / "node/package/libexec/offsite-restic").read_text()))
@@ -150,7 +150,6 @@ class Notifications(ThreeNodes):
         self.wait_message("Resolved", "OffsiteCopyFails: ")
         self.assertEqual(2, sum("OffsiteCopyFails" in post for post in self.servers.posts), self.servers.posts)
 
-    @gate
     def test_a_database_that_keeps_crashing_is_reported(self) -> None:
         def has_run_for_a_while() -> bool:
             return int(self.bed.sql(self.database, "SHOW GLOBAL STATUS LIKE 'Uptime'")[0][1]) >= 5

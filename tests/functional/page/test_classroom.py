@@ -8,7 +8,7 @@ import uuid
 from unittest import mock
 
 from support.case import guest
-from support.cluster import BOOT, LOGS, SYSTEM_KEY, Node, slow, wait_for
+from support.cluster import BOOT, SYSTEM_KEY, Node, logs, slow, wait_for
 from support.debian_case import BOOT_SECONDS
 from support.in_browser import InBrowser
 from support.sf_program import SfTest
@@ -144,7 +144,7 @@ class Teacher(PageTest):
 class Files(PageTest):
     def setUp(self) -> None:
         super().setUp()
-        self.laptop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=LOGS)))
+        self.laptop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=logs())))
         self.browser.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.laptop / "saved"))
         # Without a graphics card, animations take as much processor time as the guest.
         self.browser.call("Emulation.setEmulatedMedia",

@@ -5,9 +5,10 @@ The API plays a second user, who changes the object while a dialog is open."""
 import time
 
 from support import disk_images
-from support.cluster import LOGS
+from support.cluster import ci, gate, logs
 from support.page_case import JobTest
 
+pytestmark = gate
 SOURCE = "203.0.113.0/24"
 
 
@@ -24,6 +25,7 @@ class Edits(JobTest):
                                  " [...document.querySelectorAll('dialog .error:not(:empty)')].slice(0, 1)"
                                  ".map((one) => [one.textContent])[0]")[0]
 
+    @ci
     def test_a_port_that_was_closed_meanwhile_stays_closed(self) -> None:
         browser, box = self.browser, self.make_box(network=[{"network_uuid": "default"}])
         ports = f"/instances/{box['uuid']}/ports"
@@ -37,6 +39,7 @@ class Edits(JobTest):
         self.assertEqual([], self.client.call("GET", ports))
         self.assertIn("port 8081 no longer exists", error)
 
+    @ci
     def test_an_address_that_was_released_meanwhile_stays_released(self) -> None:
         browser, box = self.browser, self.make_box(network=[{"network_uuid": "default"}])
         nic = f"/interfaces/{box['interfaces'][0]['uuid']}"
@@ -50,6 +53,7 @@ class Edits(JobTest):
         self.assertIsNone(self.client.call("GET", nic)["floating"])
         self.assertIn("no longer exists", error)
 
+    @ci
     def test_a_port_is_not_published_over_one_with_sources(self) -> None:
         browser, box = self.browser, self.make_box(network=[{"network_uuid": "default"}])
         self.client.call("POST", f"/instances/{box['uuid']}/ports", {"port": 80, "from": [SOURCE]})
@@ -193,6 +197,7 @@ class Edits(JobTest):
         self.assertIn("no longer exists", self.wait_outcome())
         self.assertEqual({}, self.client.call("GET", route)["metadata"])
 
+    @ci
     def test_deleting_the_metadata_called_dot_dot_does_not_delete_its_instance(self) -> None:
         box = self.make_box(metadata={"..": "up"})
         self.be_user("instances", box["uuid"], "metadata")
@@ -215,8 +220,9 @@ class Edits(JobTest):
         self.finish("Replace")
         self.node.client(self.client.namespace, "a much longer one").log_in()
 
+    @ci
     def test_an_upload_takes_the_name_of_its_file_and_asks_before_it_replaces_an_image(self) -> None:
-        browser, files = self.browser, [LOGS / name for name in ("first.qcow2", "second.qcow2")]
+        browser, files = self.browser, [logs() / name for name in ("first.qcow2", "second.qcow2")]
         for file in files:
             file.write_bytes(disk_images.qcow2())
             self.addCleanup(file.unlink)

@@ -6,10 +6,11 @@ import tempfile
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, LOGS, core, gate, wait_for
+from support.cluster import BOOT, ci, gate, logs, wait_for
 from support.page_case import JobTest
 from support.sf_program import SfTest
 
+pytestmark = gate
 OFFICE, HOME = "203.0.113.0/24", "198.51.100.0/24"
 
 
@@ -31,14 +32,14 @@ class Rows(JobTest, SfTest):
         return self.client.insist("PUT", f"/images/{name}", {"upload_uuid": upload}).json
 
     def file_of(self, name: str, content: bytes) -> pathlib.Path:
-        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=LOGS)), name)
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=logs())), name)
         file.write_bytes(content)
         return file
 
     def question(self) -> str:
         return self.browser.wait("document.querySelector('dialog')?.innerText")
 
-    @core
+    @ci
     def test_one_port_on_two_networks_is_published_limited_and_closed_row_by_row(self) -> None:
         browser, (front, back) = self.browser, self.make_networks("front", "back")
         box = self.make_box(network=[front, back])["uuid"]
@@ -64,7 +65,6 @@ class Rows(JobTest, SfTest):
         self.finish("Close")
         self.assertEqual([(front["network_uuid"], [OFFICE])], published())
 
-    @gate
     def test_an_upload_goes_where_the_field_says(self) -> None:
         browser = self.browser
         box = self.make_box(image=self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
@@ -102,7 +102,6 @@ class Rows(JobTest, SfTest):
         self.assertEqual(["1"], list(self.client.call("GET", f"/artifacts/{image['artifact_uuid']}")["blobs"]))
         browser.wait_texts("td button", ["Give it a name"])
 
-    @gate
     def test_an_upload_says_that_its_file_is_known_or_is_no_image(self) -> None:
         browser = self.browser
         self.add_version("lesson", b"one")
@@ -118,7 +117,6 @@ class Rows(JobTest, SfTest):
         browser.wait_text("The image lesson is unchanged")
         self.assertEqual(1, self.client.call("GET", "/images/lesson")["versions"])
 
-    @gate
     def test_a_group_shows_and_changes_what_is_open_and_keeps_its_member(self) -> None:
         browser, (front,) = self.browser, self.make_networks("front")
         self.add_version("lesson", b"one")
@@ -145,7 +143,6 @@ class Rows(JobTest, SfTest):
         browser.click("front")
         browser.wait_text("published 8080 from anybody")
 
-    @gate
     def test_the_undo_of_a_group_says_what_it_undoes(self) -> None:
         browser, route = self.browser, self.make_group()
         self.be_user("groups", "web")
@@ -159,7 +156,6 @@ class Rows(JobTest, SfTest):
         self.finish("Undo")
         self.assertEqual(64, self.client.call("GET", route)["instance"]["memory"])
 
-    @gate
     def test_questions_name_the_sources_of_an_address_and_the_instances_of_a_network(self) -> None:
         browser, (front, _) = self.browser, self.make_networks("front", "back")
         box = self.make_box(network=[{**front, "float": True, "open_ports": [22], "from": [OFFICE]}])
@@ -176,7 +172,6 @@ class Rows(JobTest, SfTest):
         self.finish("Remove")
         self.assertIsNone(self.client.show("box")["interfaces"][0]["floating"])
 
-    @gate
     def test_a_shutdown_of_several_is_done_only_when_they_are_off(self) -> None:
         browser = self.browser
         for name in ("ann", "bob"):  # Their empty disks have no system that could shut down.

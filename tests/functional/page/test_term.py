@@ -11,7 +11,7 @@ from unittest import mock
 from support import disk_images
 from support.case import guest
 from support.client import SSH_KEY, Client
-from support.cluster import BOOT, LOGS, SYSTEM_KEY, Node, slow, wait_for
+from support.cluster import BOOT, SYSTEM_KEY, Node, logs, slow, wait_for
 from support.in_browser import InBrowser
 from support.sf_program import SfTest
 
@@ -140,7 +140,7 @@ class Term(InBrowser, SfTest):
         for student in (ann, bob):
             wait_for(lambda one=student: one.show("lab")["agent_state"].startswith("ready"), BOOT, "the agent is ready")
         self.sf("instance", "execute", "lab", "echo mine >/tmp/task.pdf", client=bob)
-        laptop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=LOGS)))
+        laptop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=logs())))
         (laptop / "task.pdf").write_bytes(task)
 
         def task_of(student: Client) -> bytes:

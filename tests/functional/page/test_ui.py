@@ -7,11 +7,12 @@ import uuid
 
 from support.case import NodeTest, guest, user_data
 from support.client import SSH_KEY
-from support.cluster import BOOT, GUESTS, LOGS, SYSTEM_KEY, core, gate, slow, wait_for
+from support.cluster import BOOT, GUESTS, SYSTEM_KEY, gate, logs, slow, wait_for
 from support.image_server import Held
 from support.in_browser import InBrowser
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 # Markup, quotes, characters that change the direction of text, and a control character.
 EVIL = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u202e\u2066x"
 SEEN = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u27e8202e\u27e9\u27e82066\u27e9x"
@@ -33,7 +34,6 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- login -----------------------------------------------------------------------------------
 
-    @gate
     def test_a_wrong_key_is_refused_in_words_and_the_right_one_is_kept_nowhere(self):
         browser = self.browser
         browser.fill("namespace", self.client.namespace)
@@ -74,7 +74,6 @@ class Dashboard(InBrowser, NodeTest):
         self.browser.wait_text("Notice: h0, h1: it is overloaded")
         self.browser.wait_text("All else is well")
 
-    @gate
     def test_a_token_that_has_ended_leads_to_the_form_and_then_back(self):
         browser, keys = self.browser, f"/auth/namespaces/{self.client.namespace}/keys"
         self.admin.call("POST", keys, {"key_name": "page", "key": "first"})
@@ -89,7 +88,6 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- objects ---------------------------------------------------------------------------------
 
-    @core
     def test_a_group_from_the_form_to_its_end(self):
         browser = self.browser
         self.with_network("herd")
@@ -236,7 +234,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Resume")
         browser.wait_texts(".title .badge", ["Running"])
 
-    @gate
     def test_a_file_becomes_an_instance_that_one_can_log_in_to_watch_and_copy(self):
         browser = self.browser
         self.with_network("front")
@@ -311,7 +308,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Create instance")
         self.assertEqual(key, browser.wait("document.querySelector('[name=ssh_key]')?.value"))
 
-    @gate
     def test_what_is_refused_is_said_in_the_form_which_keeps_what_was_typed(self):
         browser = self.browser
         self.be_user()
@@ -330,7 +326,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Delete", "dialog button")
         browser.wait_text("No networks yet")
 
-    @gate
     def test_a_network_in_use_says_for_whom_its_deletion_waits_and_is_kept(self):
         browser = self.browser
         network = self.with_network("front")
@@ -392,7 +387,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait("!document.body.innerText.includes('only from')")
         self.assertEqual([{"port": 443, "to": 8443}], self.client.call("GET", "/groups/web")["published"])
 
-    @gate
     def test_an_unfinished_upload_is_listed_and_deleted(self):
         browser = self.browser
         upload = self.client.call("POST", "/upload")["uuid"]
@@ -404,7 +398,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text(f"Deleted upload {upload}")
         self.assertEqual([], self.client.call("GET", "/upload"))
 
-    @gate
     def test_dns_records_of_a_network(self):
         browser = self.browser
         network = self.with_network("named", provide_dns=True)
@@ -422,7 +415,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Delete", "dialog button")
         browser.wait_text("Deleted DNS record db.internal")
 
-    @gate
     def test_an_artifact_is_fetched_and_events_are_chosen_by_kind(self):
         browser = self.browser
         held = self.enterContext(Held(guest("tiny")))
@@ -440,7 +432,6 @@ class Dashboard(InBrowser, NodeTest):
         browser.choose("event_type", "cleanup")
         browser.wait_text("No matching events.")
 
-    @gate
     def test_a_namespace_and_its_keys(self):
         browser = self.browser
         name = f"t-ui-{uuid.uuid4().hex[:6]}"
@@ -480,7 +471,6 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- text of other users ---------------------------------------------------------------------
 
-    @gate
     def test_what_strangers_write_is_text_and_runs_nothing(self):
         browser = self.browser
         network = self.with_network(EVIL)
@@ -520,7 +510,6 @@ class Dashboard(InBrowser, NodeTest):
 
     # ---- accessibility ---------------------------------------------------------------------------
 
-    @gate
     def test_everything_by_keyboard(self):
         browser = self.browser
         browser.type(self.client.namespace)  # this field has the focus
@@ -616,7 +605,6 @@ class Dashboard(InBrowser, NodeTest):
                 browser.press("Escape")
 
 
-@gate
 class Outages(InBrowser, ThreeNodes):
     """What the page shows when nodes or the database are lost, and when they are back."""
 
@@ -650,7 +638,7 @@ class Outages(InBrowser, ThreeNodes):
         self.assertRegex(self.browser.text(), rf"{self.prefix}-[12] found it \w+: ")
         self.browser.click("Status")
         self.wait_row(last, "Dead")
-        self.browser.picture(LOGS / "ui" / "cluster-with-a-dead-node.png")
+        self.browser.picture(logs() / "ui" / "cluster-with-a-dead-node.png")
         last.start()
         self.wait_row(last, "Up")
 
@@ -663,7 +651,7 @@ class Outages(InBrowser, ThreeNodes):
         self.bed.hosts("db", "stop")
         browser.wait_text("The database is unavailable. This page shows the state as of ")
         self.assertIn("Up", self.row(self.nodes[0]))
-        browser.picture(LOGS / "ui" / "cluster-without-a-database.png")
+        browser.picture(logs() / "ui" / "cluster-without-a-database.png")
         self.bed.hosts("db", "start")
         browser.wait("document.getElementById('banner').textContent === ''")
         self.nodes[0].stop()

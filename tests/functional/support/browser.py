@@ -14,8 +14,8 @@ import tempfile
 import time
 import unittest
 
-from support.client import DEADLINE
-from support.cluster import HOSTS, wait_for
+from support.client import DEADLINE, WaitTimeout
+from support.cluster import wait_for
 
 # A snap needs its daemon, which test hosts lack. tests/run repeats the reason in its last lines.
 CHROMIUM = shutil.which("chromium")
@@ -64,12 +64,12 @@ class Browser:
         self.process = subprocess.Popen(
             # The shell moves the pipes to the descriptors 3 and 4, where chromium expects them.
             ["bash", "-c", f'exec "$@" 3<&{hears} 4>&{says}', "-",
-             str(HOSTS), "exec", host, "--", "chromium", "--headless=new", "--no-sandbox",
+             *bed.inside(host, "chromium"), "--headless=new", "--no-sandbox",
              "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
              "--disable-component-update", "--remote-debugging-pipe", f"--user-data-dir={self.folder}",
              "about:blank"],
             pass_fds=(hears, says), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL, env={**os.environ, "SF_HOSTS_DIR": str(bed.dir)})
+            stderr=subprocess.DEVNULL)
         os.close(hears)
         os.close(says)
         self.buffer, self.sent, self.session, self.page = b"", 0, None, None
@@ -114,7 +114,7 @@ class Browser:
     def receive(self, deadline):
         while b"\0" not in self.buffer:
             if not select.select([self.answers], [], [], max(0, deadline - time.monotonic()))[0]:
-                raise AssertionError("the browser does not answer")
+                raise WaitTimeout("the browser does not answer")
             piece = os.read(self.answers, 1 << 20)
             if not piece:
                 raise AssertionError("the browser has ended")

@@ -33,6 +33,14 @@ class WrongAnswer(AssertionError):
     """An unexpected answer, with all details."""
 
 
+class WaitTimeout(AssertionError):
+    """A wait has reached its deadline. tests/run gives its module a second run: see tests/plugins/timeouts.py."""
+
+
+class HostDown(RuntimeError):
+    """A test host has not come up, which counts like a timeout."""
+
+
 class Answer:
     def __init__(self, status, headers, data):
         self.status = status
@@ -132,7 +140,7 @@ class Client:
         began = time.monotonic()
         while (answer := self.request(method, path, body)).status == 406:
             if time.monotonic() - began > patience(60):
-                raise self.wrong(method, path, answer, "a final answer")
+                raise WaitTimeout(self.wrong(method, path, answer, "a final answer"))
             pause_after(began)
         return answer
 
@@ -185,8 +193,9 @@ class Client:
             view = self.call("GET", f"/{kind}/{uuid}")
             if view["state"] in states:
                 return view
-            if view["state"] in ("error", "deleted") or time.monotonic() > deadline:
-                raise WrongAnswer(
+            is_final = view["state"] in ("error", "deleted")
+            if is_final or time.monotonic() > deadline:
+                raise (WrongAnswer if is_final else WaitTimeout)(
                     f"{kind}/{uuid} did not become {' or '.join(states)} within {patience(seconds)} s\n"
                     f"{json.dumps(view, indent=1)}\n{self.history(uuid, kind)}\n{self.explain()}")
             pause_after(began)
@@ -215,7 +224,7 @@ class Client:
                 if snapshot["blob_uuid"] == blob and snapshot["state"] != "initial":
                     return snapshot
             pause_after(began)
-        raise WrongAnswer(f"the snapshot {blob} does not end\n{self.history(uuid)}\n{self.explain()}")
+        raise WaitTimeout(f"the snapshot {blob} does not end\n{self.history(uuid)}\n{self.explain()}")
 
     def take_unnamed_snapshot(self, uuid, **fields):
         """Takes it of one disk, as the original's clients do. Returns it when it is done or has failed."""
@@ -228,7 +237,7 @@ class Client:
         snapshot = self.call("POST", path, {"name": name})
         while snapshot["state"] == "initial":
             if time.monotonic() - began > patience(seconds):
-                raise WrongAnswer(f"not done: {snapshot}\n{self.history(uuid)}\n{self.explain()}")
+                raise WaitTimeout(f"not done: {snapshot}\n{self.history(uuid)}\n{self.explain()}")
             pause_after(began)
             snapshot, = (one for one in self.call("GET", path) if one["name"] == name)
         return snapshot
@@ -256,7 +265,7 @@ class Client:
             if found := re.search(pattern, text[:text.rfind("\n") + 1]):
                 return found
             if time.monotonic() > deadline:
-                raise WrongAnswer(
+                raise WaitTimeout(
                     f"{pattern!r} was not on the console of {uuid} within {patience(seconds)} s\n"
                     f"{text[-2000:]}\n{self.history(uuid)}")
             pause_after(began, 0.2)

@@ -2,7 +2,7 @@
 """The environment of functional tests: test hosts, sf-node on them, and a server that offers
 images.
 
-One bed of hosts serves a whole run (see `cluster()`). The node that tests share runs on h1. h2 is
+Each module gets a new bed of hosts (see `cluster()`). The node that its tests share runs on h1. h2 is
 for tests that break things: its node belongs to a separate cluster.
 """
 
@@ -20,6 +20,8 @@ import shutil
 import signal
 import socket
 import subprocess
+import tempfile
+import threading
 import time
 import unittest
 import urllib.request
@@ -28,7 +30,7 @@ import pytest
 
 from bed import Bed as HostsBed, why_no_hosts
 from support.against import ReachedCluster
-from support.client import DEADLINE, Client, patience, pause_after
+from support.client import DEADLINE, Client, HostDown, WaitTimeout, patience, pause_after
 from support.image_server import ImageServer
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -39,8 +41,6 @@ SF = BUILD / "node/cli/sf"
 if AGAINST and not SF.exists():
     SF = pathlib.Path("/usr/bin/sf")
 GUESTS = ROOT / "build/guests"
-# Each build, and each lane of a run, has its own folder for logs.
-LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
 PREVIOUS = "9dfdefdf"  # the commit of the previous release
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
@@ -51,14 +51,26 @@ SYSTEM_KEY = "functional-tests"
 # Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
 X86_GUESTS = {} if os.uname().machine == "x86_64" else {"GUEST_ARCHITECTURE": "amd64"}
 
-# The tiers of tests/README.md. Each marks a test or a class, or as pytestmark a module. A case without a mark runs in
-# CI, and one with several in the last of these.
+# The tiers of tests/README.md. Each marks a test or a class, or as pytestmark a module. Of the first three, the closest
+# one counts, and a case without any runs in CI.
 core = pytest.mark.core  # Plain tests/run has one cheap, real case of each feature.
-gate = pytest.mark.gate  # It costs too much for CI, so it runs before a release.
+ci = pytest.mark.ci  # CI has each case about lost data, leaks between tenants, and closed ports.
+gate = pytest.mark.gate  # It runs before a release.
 slow = pytest.mark.slow  # It is skipped without SF_LONG=1.
 # Like `gate`, but with nothing beside it, because it checks a promised time or needs all processors. It must not depend
 # on other cases of its class.
 alone = pytest.mark.alone
+seeded = pytest.mark.seeded  # It draws its steps from a seed, and gets no second run after a timeout.
+
+# Removes the hosts and nodes of a module at its end, and those of a script when it exits.
+LEFTOVERS = contextlib.ExitStack()
+atexit.register(LEFTOVERS.close)
+
+
+def logs():
+    """The directory for the logs of the module that is running."""
+    module = pathlib.Path(os.environ.get("PYTEST_CURRENT_TEST", "scripts/all").partition("::")[0])
+    return BUILD / "functional" / f"{module.parent.name}.{module.stem}"
 
 
 def wait_for(condition, seconds, what, show=lambda: ""):
@@ -67,7 +79,7 @@ def wait_for(condition, seconds, what, show=lambda: ""):
     began = time.monotonic()
     while not (value := condition()):
         if time.monotonic() - began > patience(seconds):
-            raise AssertionError(f"not within {patience(seconds):.0f} s: {what}; last: {value!r}\n{show()}")
+            raise WaitTimeout(f"not within {patience(seconds):.0f} s: {what}; last: {value!r}\n{show()}")
         pause_after(began)
     return value
 
@@ -85,14 +97,18 @@ class Bed:
     """The test hosts, made by tests/hosts, and linked to this machine so
     that tests can reach them."""
 
-    def __init__(self, size, bare=0, directory=None, quick=False):
+    def __init__(self, size, bare=0, directory=None, quick=False, lazy=False):
+        """With `lazy`, a host boots at its first use, because most modules need only one."""
         if reason := why_no_hosts():
             raise unittest.SkipTest(reason)
         self.dir = pathlib.Path(directory or os.environ.setdefault(
             "SF_HOSTS_DIR", f"/var/tmp/shakenfist-tests.{os.getpid()}"))
+        self.unused, self.booting = set(), threading.Lock()
         if not self.dir.exists():
-            atexit.register(self.hosts, "down")  # before "up", which may be interrupted half way
-            self.hosts("up", "-n", str(size), "--bare", str(bare), "--link", "--docker", *["--quick"] * quick)
+            LEFTOVERS.callback(self.hosts, "down")  # before "up", which may be interrupted half way
+            self.switch_on("up", "-n", str(size), "--bare", str(bare), "--link", "--docker",
+                           *["--quick"] * quick, *["--off"] * lazy)
+            self.unused = {f"h{number + 1}" for number in range(size) if lazy}
         lines = self.hosts("env").stdout.splitlines()
         pairs = (line.partition("=") for line in lines)
         self.settings = {name: value.strip("'") for name, _, value in pairs}
@@ -100,10 +116,29 @@ class Bed:
         if len(self.addresses) < size or not self.settings["BED_MACHINE"]:
             raise RuntimeError(f"the bed in {self.dir} is not one of 'hosts up -n {size} --link'")
 
+    def switch_on(self, *words):
+        try:
+            return self.checked([str(HOSTS), *words])
+        except RuntimeError as error:
+            raise HostDown(error) from None
+
+    def use(self, *hosts):
+        with self.booting:
+            for host in sorted(self.unused.intersection(hosts)):
+                self.switch_on("boot", host)
+                self.unused.remove(host)
+
+    def host(self, name):
+        self.use(name)
+        return HostsBed(self.dir).host(name)
+
     def hosts(self, *words, **options):
         """Runs tests/hosts/hosts. If it fails, the exception contains its output."""
+        self.use(*words)
+        if words[0] in ("boot", "restart"):
+            return self.switch_on(*words)
         if words[0] == "db":  # Every node needs this verb, and a start of Python takes longer than its work.
-            infra = HostsBed(self.dir).host("infra")
+            infra = self.host("infra")
             return self.checked(infra.entering([str(HOSTS.parent / "daemons"), *words]), infra.environment(), **options)
         return self.checked([str(HOSTS), *words], **options)
 
@@ -117,7 +152,7 @@ class Bed:
     def inside(self, host, *command):
         """The command line that `hosts exec` would run. Tests poll with it, and a start of Python
         takes longer than most commands."""
-        return HostsBed(self.dir).host(host).entering(command, os.getcwd())
+        return self.host(host).entering(command, os.getcwd())
 
     def run(self, host, *command):
         """The output of a command inside a host."""
@@ -125,14 +160,14 @@ class Bed:
 
     def proc(self, host):
         """The folder in /proc of a host's first process, which leads to its files and namespaces."""
-        pid = HostsBed(self.dir).host(host).pid()
+        pid = self.host(host).pid()
         if not pid:
             raise RuntimeError(f"{host} is not up")
         return pathlib.Path(f"/proc/{pid}")
 
     def weigh(self, host, times):
         """Gives a host the processor share of this many hosts."""
-        HostsBed(self.dir).host(host).weigh(times)
+        self.host(host).weigh(times)
 
     def socket_on(self, host):
         """A TCP socket in a host's network, which reaches the host also while its cable is cut."""
@@ -156,10 +191,11 @@ class Bed:
         return [line.split("\t") for line in lines[1:]]
 
     def disk(self, host):
-        """The root of a host's own disk, as this machine sees it."""
-        return self.dir / host / "disk"
+        """The root of a host's own disk, as this machine sees it. It has /srv, but not /etc."""
+        return self.host(host).dir / "disk"
 
     def address(self, host):
+        self.use(host)
         return self.addresses[int(host[1:]) - 1]
 
 
@@ -183,7 +219,7 @@ class Node:
         self.program = "node/sf-node"
         self.trust = None  # an ssl.SSLContext, for a node that speaks HTTPS
         self.storage = bed.disk(host) / storage.lstrip("/")
-        self.log = LOGS / f"{self.name}.log"
+        self.log = logs() / f"{self.name}.log"
         self.process = None
         sql_url = bed.settings["BED_SQL_URL"].rpartition("/")[0]
         self.options = {
@@ -194,7 +230,7 @@ class Node:
             # Short timeouts and low limits, so that tests can reach them.
             "IMAGE_CHECK_INTERVAL": "2", "IMAGE_MAX_SIZE": "3",
             "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **X86_GUESTS, **options}
-        LOGS.mkdir(parents=True, exist_ok=True)
+        self.log.parent.mkdir(parents=True, exist_ok=True)
         bed.hosts("db", "create", self.database)
 
     @property
@@ -429,13 +465,22 @@ class Node:
         return [str(path) for path in (self.storage / "images/incoming").rglob("*")]
 
 
+@functools.cache
+def share_cache_between_beds():
+    """`hosts prune` finds the directory by its name if this process is killed."""
+    cache = tempfile.TemporaryDirectory(prefix="shakenfist-tests.", suffix=f".{os.getpid()}", dir="/var/tmp")
+    os.environ["SF_HOSTS_CACHE"] = cache.name
+    atexit.register(cache.cleanup)
+
+
 class Cluster:
     def __init__(self):
-        self.bed = Bed(4, quick=True)
-        shutil.rmtree(LOGS, ignore_errors=True)
+        share_cache_between_beds()
+        shutil.rmtree(logs(), ignore_errors=True)
+        self.bed = Bed(4, quick=True, lazy=True)
         self.images = ImageServer(self.bed.settings["BED_MACHINE"])
         self.nodes = []
-        atexit.register(self.down)
+        LEFTOVERS.callback(self.down)
 
     def begin(self, host, **settings):
         """Starts a single node. Nodes with the same name share a database, and so a cluster, unless
@@ -457,13 +502,14 @@ class Cluster:
         return self.begin("h2")
 
     def down(self):
+        cluster.cache_clear()
+        self.images.close()
         for node in self.nodes:
             if node.running():
                 node.kill()
-        self.images.close()
 
 
 @functools.lru_cache(maxsize=None)
 def cluster():
-    """The cluster of this run. The first call creates it, unless the tests use an existing one."""
+    """The cluster of this module. The first call creates it, unless the tests use an existing one."""
     return ReachedCluster() if AGAINST else Cluster()

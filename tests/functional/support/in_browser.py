@@ -7,7 +7,7 @@ import pathlib
 import unittest
 
 from support.browser import HAS_CHROMIUM, NEEDS_CHROMIUM, Browser
-from support.cluster import LOGS
+from support.cluster import logs
 
 # Debian has no axe-core. If SF_AXE names its file axe.min.js, each screenshot comes with its checks.
 AXE = os.environ.get("SF_AXE")
@@ -108,7 +108,7 @@ class InBrowser:
         """Saves a screenshot, and checks that the page can be read and fits the window."""
         browser = self.browser
         with self.subTest(f"{name} {scheme} {width}"):
-            browser.picture(LOGS / "ui" / f"{name}-{scheme}-{width}.png")
+            browser.picture(logs() / "ui" / f"{name}-{scheme}-{width}.png")
             seen = browser.js(TOO_PALE)
             self.assertGreater(seen["count"], 3)
             self.assertEqual([], seen["found"])

@@ -18,7 +18,7 @@ def daily_schedule(node: Node, directory: str, hours_ago: int = 0) -> str:
 
 @contextlib.contextmanager
 def offsite_script(node: Node, text: str) -> Iterator[pathlib.Path]:
-    script = node.bed.disk(node.host) / "etc/shakenfist/offsite-copy"
+    script = node.bed.proc(node.host) / "root/etc/shakenfist/offsite-copy"
     script.parent.mkdir(mode=0o755, exist_ok=True)
     script.write_text(text)
     script.chmod(0o755)

@@ -9,6 +9,7 @@ import subprocess
 import time
 
 from support.case import NodeTest
+from support.client import WaitTimeout
 from support.cluster import SF
 
 # Exit statuses.
@@ -29,7 +30,7 @@ def screens(leader, process):
         shown += piece
         yield shown
     process.kill()
-    raise AssertionError(f"{process.args} does not end. Its terminal shows {shown[-2000:]!r}")
+    raise WaitTimeout(f"{process.args} does not end. Its terminal shows {shown[-2000:]!r}")
 
 
 class SfCommands:
