@@ -9,9 +9,9 @@ import json
 import time
 
 from support.case import NodeTest
-from support.cluster import SYSTEM_KEY, core
+from support.cluster import SYSTEM_KEY, ci, core, gate
 
-pytestmark = core
+pytestmark = gate
 NOBODY = "00000000-0000-4000-8000-000000000000"
 
 
@@ -37,6 +37,7 @@ class Tokens(NodeTest):
         self.assertEqual("application/json", answer.headers.get_content_type())
         self.assertTrue(answer.error)
 
+    @core
     def test_a_token_is_a_jwt_of_fifteen_minutes(self):
         answer = self.client.bare("POST", "/auth",
                                   {"namespace": self.client.namespace, "key": "secret"}).json
@@ -59,6 +60,7 @@ class Tokens(NodeTest):
         self.assertAlmostEqual(3600, brief["expires_in"], delta=120)
         self.assertEqual(("brief", True, False), (brief["key_name"], brief["read_only"], brief["manages_keys"]))
 
+    @ci
     def test_no_forged_altered_or_old_token_is_taken(self):
         self.client.log_in()
         header, claims, mark = self.client.token.split(".")
@@ -109,6 +111,7 @@ class Tokens(NodeTest):
         for odd in ("Basic", "Basic !", "Basic \x80"):
             self.assertEqual(401, self.client.bare("GET", "/instances", headers={"Authorization": odd}).status)
 
+    @ci
     def test_a_token_ends_with_its_time_and_its_key(self):
         secret = self.bed.sql(self.node.database,
                               "SELECT value FROM cluster WHERE name = 'token_secret'")
@@ -137,6 +140,7 @@ class Tokens(NodeTest):
         claims = decode(self.client.token.split(".")[1])
         self.assertLessEqual(claims["nbf"], claims["iat"] - 30)
 
+    @core
     def test_wrong_logins_are_refused_and_say_nothing(self):
         texts = set()
         for namespace, key in ((self.client.namespace, "wrong"), ("nobody", "secret"),
@@ -155,6 +159,7 @@ class Keys(NodeTest):
     def keys(self):
         return self.client.call("GET", f"/auth/namespaces/{self.client.namespace}/keys")
 
+    @core
     def test_a_deleted_or_replaced_key_takes_its_tokens_along(self):
         path = f"/auth/namespaces/{self.client.namespace}/keys"
         for end in (("DELETE", f"{path}/short", None),
@@ -189,6 +194,7 @@ class Keys(NodeTest):
         claims = decode(other.token.split(".")[1])
         self.assertEqual(self.client.namespace, json.loads(claims["sub"])[0])
 
+    @ci
     def test_keys_are_never_shown_and_their_names_are_checked(self):
         path = f"/auth/namespaces/{self.client.namespace}/keys"
         self.assertNotIn(
@@ -211,6 +217,7 @@ class Keys(NodeTest):
         self.assertEqual((["k", "look", "old"], ["k", "look"]), (shown["keys"], sorted(shown["keys_created_at"])))
         self.assertTrue(began <= shown["keys_created_at"]["look"] <= time.time(), shown)
 
+    @ci
     def test_only_hashes_of_keys_are_in_the_database(self):
         rows = self.bed.sql(self.node.database, "SELECT hash FROM namespace_keys")
         self.assertTrue(rows)
@@ -247,6 +254,7 @@ class OneSecretForTwoKeys(NodeTest):
         with concurrent.futures.ThreadPoolExecutor(6) as threads:
             self.assertEqual([200] + [409] * 5, sorted(threads.map(add, range(6))))
 
+    @ci
     def test_only_a_manager_of_the_keys_learns_that_a_secret_is_in_use(self):
         name, stranger = self.team.namespace, self.new_namespace()
         self.team.call("POST", self.keys, {"key_name": "ci", "key": "right"})
@@ -280,6 +288,7 @@ class OneSecretForTwoKeys(NodeTest):
 
 
 class Namespaces(NodeTest):
+    @core
     def test_a_namespace_is_made_shown_and_deleted_by_its_rules(self):
         name = f"{self.client.namespace}-more"
         made = self.admin.call("POST", "/auth/namespaces",
@@ -321,6 +330,7 @@ class Namespaces(NodeTest):
         self.assertIsNone(self.client.call("DELETE", f"{path}/owner"))
 
 
+@ci
 class Walls(NodeTest):
     """Objects of other namespaces look exactly like missing ones."""
 
@@ -330,6 +340,7 @@ class Walls(NodeTest):
         self.client.wait(self.uuid, "created")
         self.addCleanup(self.client.delete, self.uuid)
 
+    @core
     def test_a_foreign_instance_is_404_everywhere_and_in_no_list(self):
         calls = [("GET", "", None), ("DELETE", "", None), ("GET", "/events", None),
                  ("GET", "/interfaces", None), ("GET", "/metadata", None),

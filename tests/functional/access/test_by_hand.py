@@ -7,7 +7,9 @@ import tempfile
 import unittest
 
 from support import stand_ins
-from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
+from support.cluster import SF, SYSTEM_KEY, Node, cluster, gate, wait_for
+
+pytestmark = gate
 
 
 class HttpsNode(Node):

@@ -9,7 +9,7 @@ import uuid
 
 from support import disk_images
 from support.client import Client
-from support.cluster import Node, wait_for
+from support.cluster import Node, core, gate, wait_for
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -68,12 +68,14 @@ class Delegation(SfCommands, ThreeNodes):
 
     # ---- the budget ------------------------------------------------------------------------------
 
+    @gate
     def test_parallel_invitations_fill_the_budget_and_no_more(self) -> None:
         calls = [("POST", f"{self.space(f's{i}')}/invitations", {"limits": {"cpus": 2}}) for i in range(12)]
         self.assertEqual({200: 5, 507: 7}, self.in_parallel(calls))
         self.assertEqual(1 + 5, sum(one["name"].startswith(self.name) for one in self.admin.call("GET", SPACES)))
         self.assertEqual((10, 5), (self.assigned()["cpus"], self.assigned()["namespaces"]))
 
+    @gate
     def test_parallel_changes_of_quotas_and_of_the_number_of_children_fit(self) -> None:
         self.delegate(namespaces=8)
         calls = [("POST", SPACES, {"namespace": f"{self.name}.s{i}"}) for i in range(12)]
@@ -82,10 +84,12 @@ class Delegation(SfCommands, ThreeNodes):
                  if one["parent"] == self.name]
         self.assertEqual({200: 3, 507: 5}, self.in_parallel(calls))
 
+    @gate
     def test_one_of_several_invitations_gets_a_name(self) -> None:
         call = ("POST", f"{self.space('ann')}/invitations", {"limits": {"cpus": 1}})
         self.assertEqual({200: 1, 409: 5}, self.in_parallel([call] * 6))
 
+    @gate
     def test_a_child_counts_with_its_use_until_its_content_is_gone(self) -> None:
         ann = self.invite("ann", cpus=8)
         self.invite("bob", cpus=0)
@@ -108,6 +112,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.bed.sql(self.database, f"UPDATE instances SET state = 'error' WHERE uuid = '{instance}'")
         self.assertIn("still has 1 instance", self.client.refused(400, "DELETE", self.space("ann")))
 
+    @gate
     def test_no_child_is_without_a_limit_that_the_budget_has(self) -> None:
         self.invite("ann")
         self.limit("ann", 507, cpus=None)
@@ -120,6 +125,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.assertIn("limit of 0 for memory", answer.warning)
         self.assertEqual({"cpus": 1, "memory": 0}, self.client.call("GET", self.space("bob"))["limits"])
 
+    @gate
     def test_the_limit_of_the_parent_stands_in_for_a_missing_budget(self) -> None:
         own = f"{SPACES}/{self.name}/limits"
         view = self.admin.call("PUT", own, {"cpus": 1, "networks": 3, "devices": 1})
@@ -188,6 +194,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.admin.refused(409, "POST", f"{self.space('ann')}/invitations", {"parent": self.name})
         self.assertEqual([], self.admin.call("GET", f"{self.space('ann')}/keys"))
 
+    @gate
     def test_a_child_cannot_lock_its_parent_out(self) -> None:
         ann = self.invite("ann")
         self.assertEqual(self.name, ann.call("GET", self.space("ann"))["parent"])
@@ -206,6 +213,7 @@ class Delegation(SfCommands, ThreeNodes):
             self.assertGreater(ann.call("GET", "/networks/front")["version"], version, "the nodes read it again")
         self.admin.refused(409, "PUT", f"{self.space('ann')}/reach", {"reach": []})
 
+    @gate
     def test_an_expiring_key_invites_but_nothing_outlasts_it(self) -> None:
         own = f"{SPACES}/{self.name}"
         self.invite("ann")
@@ -284,6 +292,7 @@ class Delegation(SfCommands, ThreeNodes):
 
     # ---- sf --------------------------------------------------------------------------------------
 
+    @core
     def test_a_term_with_sf(self) -> None:
         ann = f"{self.name}.ann"
         self.sf("namespace", "delegate", self.name, "--memory", "120G", "--disk", "1000G", client=self.admin)
@@ -316,6 +325,7 @@ class Delegation(SfCommands, ThreeNodes):
         self.sf("namespace", "delete", ann, "--with-content")
         self.assertEqual(0, self.assigned()["namespaces"])
 
+    @gate
     def test_a_parent_sees_the_unnamed_snapshots_of_a_child_and_is_advised_with_its_name(self) -> None:
         ann = self.invite("ann")
         image = self.add_image(ann, "lab", "16M")
@@ -336,6 +346,7 @@ class Delegation(SfCommands, ThreeNodes):
 
     # ---- other features --------------------------------------------------------------------------
 
+    @gate
     def test_a_restarted_node_knows_the_children_without_the_database(self) -> None:
         ann, bob = self.invite("ann"), self.invite("bob")
         instance = ann.wait(ann.create("box", placed_on=self.nodes[1].name)["uuid"], "created")["uuid"]

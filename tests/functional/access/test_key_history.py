@@ -7,8 +7,10 @@ import time
 
 from support import disk_images
 from support.client import Client
-from support.cluster import slow, wait_for
+from support.cluster import ci, gate, slow, wait_for
 from support.sf_program import SfTest
+
+pytestmark = gate
 
 
 class KeyHistory(SfTest):
@@ -70,6 +72,7 @@ class KeyHistory(SfTest):
         self.add_key(self.team, self.team, "ann")
         self.assertEqual([], self.grants(self.team))
 
+    @ci
     def test_it_shows_only_namespaces_that_the_reader_manages(self) -> None:
         former = self.new_namespace()
         self.trust(former, self.team)

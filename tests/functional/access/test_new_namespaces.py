@@ -10,6 +10,7 @@ from support.case import guest, user_data
 from support.cluster import gate
 from support.sf_program import SfTest
 
+pytestmark = gate
 SPACES = "/auth/namespaces"
 
 
@@ -109,7 +110,6 @@ class NestedVirtualization(SfTest):
             self.assertEqual(not hidden, self.admin.call("GET", f"{SPACES}/{name}")["nested_virtualization"])
             self.assertEqual([hidden and has_kvm] * 2, is_hidden())
 
-    @gate
     @unittest.skipUnless(os.path.exists("/dev/kvm"), "an emulated guest always has the flag")
     def test_a_guest_sees_the_flag_of_its_cpu_only_with_the_grant(self):
         tenant = self.new_namespace()

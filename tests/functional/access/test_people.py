@@ -7,11 +7,13 @@ from instances.test_streams import Stream
 from support import disk_images
 from support.case import guest, user_data
 from support.client import Client
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, ci, cluster, gate, slow, wait_for
 from support.sf_program import NOT_FOUND, SfCommands
 from support.ssh_agent import make_key
 from support.sso_case import SsoTest, account_of
 from support.times import timed, within
+
+pytestmark = gate
 
 
 class People(SfCommands, SsoTest):
@@ -38,6 +40,7 @@ class People(SfCommands, SsoTest):
     def events(self, action: str, namespace: str) -> list[dict]:
         return [one for one in self.admin.call("GET", f"/events?namespace={namespace}") if one["action"] == action]
 
+    @ci
     def test_her_removal_ends_her_tokens_and_streams_on_all_nodes(self) -> None:
         other = self.invite(self.ann)
         clients = [self.person(self.ann, space, node) for space, node in zip((self.space, other), self.nodes)]

@@ -14,7 +14,7 @@ from unittest.mock import ANY
 
 from support import disk_images
 from support.client import Client
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, gate, slow, wait_for
 from support.openapi import SUM_OF_EVENTS, SUM_OF_LINEAGES, Description, fill, one_of_everything
 from access.test_auth import decode, encode, signed
 from support.three_nodes import ThreeNodes
@@ -386,11 +386,11 @@ class Rights(EveryRoute):
 
     # ---- owners and administrators ---------------------------------------------------------------
 
-    @core
     def test_the_owner_may_and_answers_are_as_described(self):
         self.walk(self.owner, mine=False)
         type(self).objects = self.make_one_of_everything()
 
+    @gate
     def test_the_administrator_may_and_answers_are_as_described(self):
         self.walk(self.admin, mine=True)
         type(self).objects = self.make_one_of_everything()
@@ -410,6 +410,7 @@ class Rights(EveryRoute):
         text = self.owner.bare("GET", "/metrics").text
         return float(re.search(rf'^shakenfist_logins_total{{result="{result}"}} (.*)$', text, re.M)[1])
 
+    @gate
     def test_a_guesser_is_stopped_and_locks_nobody_out(self):
         client = self.nodes[0].client("guessed", "right")
         self.admin.call("POST", "/auth/namespaces",
@@ -466,6 +467,7 @@ class Rights(EveryRoute):
                 self.assertNotIn(secret, text, place)
 
 
+@gate
 class Page(unittest.TestCase):
     def test_a_browser_is_told_to_ask_nobody_for_anything(self):
         node = cluster().node

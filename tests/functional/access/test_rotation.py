@@ -3,8 +3,10 @@
 
 import subprocess
 
-from support.cluster import SYSTEM_KEY, slow, wait_for
+from support.cluster import SYSTEM_KEY, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Rotation(ThreeNodes):

@@ -6,11 +6,11 @@ import concurrent.futures
 import time
 
 from support import disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import ci, cluster, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 
 
 class Sharing(ThreeNodes):
@@ -45,6 +45,7 @@ class Sharing(ThreeNodes):
         for uuid in self.here.call("DELETE", "/instances", {"confirm": True}):
             self.here.wait(uuid, "deleted", 120)
 
+    @ci
     def test_an_instance_is_deleted_when_its_time_is_over_and_another_one_stays(self):
         self.end_one_and_prolong_another(lifetime=500)
 
@@ -95,6 +96,7 @@ class Sharing(ThreeNodes):
                 wait_for(lambda: guest.request("GET", "/instances").status == 401, 10, "the token has ended")
             self.assertEqual(401, guest.bare("POST", "/auth", {"namespace": "team", "key": "guest"}).status)
 
+    @ci
     def test_a_key_that_has_ended_is_refused_until_it_gets_more_time(self):
         self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": "brief", "key": "brief", "expires_in": 1})
         time.sleep(2)  # The end is a whole second.

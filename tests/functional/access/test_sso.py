@@ -9,11 +9,12 @@ import urllib.parse
 
 from access.test_auth import decode
 from support.client import Answer
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, ci, core, gate, slow, wait_for
 from support.mock_provider import ABSENT, CLIENT_ID, CLIENT_SECRET, Certificate, MockProvider, as_json, fields_of
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, SfCommands
 from support.sso_case import SsoTest, account_of
 
+pytestmark = gate
 DISCOVERY = ".well-known/openid-configuration"
 TABLE = "docs/people.md#providers"
 HOUR, DAY = 3600, 86400
@@ -94,6 +95,7 @@ class SingleSignOn(SfCommands, SsoTest):
 
     # ---- refusals --------------------------------------------------------------------------------
 
+    @ci
     def test_each_claim_of_the_id_token_is_checked(self) -> None:
         now = int(time.time())
         for claims, reason in (
@@ -111,6 +113,7 @@ class SingleSignOn(SfCommands, SsoTest):
         self.provider.id_claims = {"aud": ["other", CLIENT_ID], "azp": CLIENT_ID, "iat": now + 60}
         self.assertEqual([self.space], list(self.tokens_of(self.account)))
 
+    @ci
     def test_a_code_works_once_and_only_with_its_verifier(self) -> None:
         used = self.visit(self.account)
         self.assertEqual(200, self.redeem(used).status)
@@ -138,6 +141,7 @@ class SingleSignOn(SfCommands, SsoTest):
                 self.refused(self.account, status, step, reason)
         self.assertEqual([], elsewhere.requests)
 
+    @ci
     def test_the_address_must_be_verified_and_may_come_from_userinfo(self) -> None:
         for claims, reason in (({"email_verified": False}, "has not verified"), ({"email": ABSENT}, "no claim email"),
                                ({"email_verified": ABSENT}, f"has not verified.*{TABLE}"),
@@ -199,6 +203,7 @@ class SingleSignOn(SfCommands, SsoTest):
         self.assertEqual(self.account["sub"], decode(query.pop("id_token_hint").split(".")[1])["sub"])
         self.assertEqual({"tenant": "uni", "client_id": CLIENT_ID}, query)
 
+    @ci
     def test_the_first_login_ties_the_address_to_one_account(self) -> None:
         self.refused(account_of("bob@example.edu"), 403, "the invitation", "bob@example.edu is not invited")
         second = self.invite(self.ann.upper(), read_only=True)
@@ -217,6 +222,7 @@ class SingleSignOn(SfCommands, SsoTest):
         self.invite(self.ann, self.space)
         self.assertEqual([self.space], list(self.tokens_of(successor)))
 
+    @ci
     def test_a_new_issuer_gets_nobody_who_is_not_invited_again(self) -> None:
         ann, other = self.person(self.ann, self.space, self.nodes[1]), self.other_provider(self.certificate)
         self.set_provider(email_claim="email")
@@ -263,6 +269,7 @@ class SingleSignOn(SfCommands, SsoTest):
                                    ("PUT", f"{keys}/{self.ann}", {"key": "secret"})):
             self.admin.refused(400, method, path, body)
 
+    @core
     def test_sf_sets_it_up_and_logs_in_with_the_token(self) -> None:
         self.sf("sso", "unset")
         self.assertIn("not set up", self.fails(NOT_FOUND, "sso", "show"))

@@ -17,10 +17,11 @@ import threading
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, cluster, core, wait_for
+from support.cluster import SF, SYSTEM_KEY, cluster, core, gate, wait_for
 from support.manual import examples
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 FOLDER = "/srv/tls-files"  # on each host
 UNREACHABLE = 5  # sf's exit status
 

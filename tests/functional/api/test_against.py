@@ -7,8 +7,9 @@ import subprocess
 import sys
 
 from support.case import NodeTest
-from support.cluster import ROOT, SYSTEM_KEY
+from support.cluster import ROOT, SYSTEM_KEY, gate
 
+pytestmark = gate
 PYTEST = (sys.executable, "-B", "-m", "pytest", "-v", "-p", "no:cacheprovider", "--against",
           ROOT / "tests/functional/networks/test_networks.py")
 

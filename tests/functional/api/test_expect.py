@@ -7,8 +7,9 @@ from collections.abc import Iterator
 
 from support import openapi
 from support.case import NodeTest
-from support.cluster import wait_for
+from support.cluster import gate, wait_for
 
+pytestmark = gate
 CLIENTS = 12
 
 

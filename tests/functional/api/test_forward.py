@@ -9,7 +9,7 @@ import time
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, core, wait_for
+from support.cluster import cluster, core, gate, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
@@ -75,6 +75,7 @@ class Forward(ThreeNodes):
                 self.assertIsNone(client.call("POST", f"/instances/web1/{verb}"))
                 self.assertEqual(state, self.power(client), verb)
 
+    @gate
     def test_a_request_has_one_id_in_the_logs_of_both_nodes_and_in_its_event(self):
         name = f"pause-{uuid.uuid4()}"
         answer = self.others[0].request("POST", "/instances/web1/pause", None, {"X-Request-ID": name})
@@ -104,6 +105,7 @@ class Forward(ThreeNodes):
         self.here.call("POST", f"/instances/{self.uuid}/poweron")
         self.here.delete(waiting)
 
+    @gate
     def test_a_node_that_is_gone_is_named(self):
         self.nodes[0].kill()
         with within(5):
@@ -120,6 +122,7 @@ class Forward(ThreeNodes):
     def test_a_node_that_is_gone_is_named_in_time(self):
         self.test_a_node_that_is_gone_is_named()
 
+    @gate
     def test_an_interface_is_added_noted_and_listed_by_every_node(self):
         network = self.here.call("POST", "/networks", {
             "name": "front", "netblock": "10.0.0.0/24", "provide_dhcp": True,
@@ -139,6 +142,7 @@ class Forward(ThreeNodes):
                 (one["address"], one["user"])
                 for one in client.call("GET", f"/networks/{network}/addresses")])
 
+    @gate
     def test_every_node_tells_what_each_is_at_work_on_and_what_its_processes_take(self):
         self.here.call("POST", f"/instances/{self.uuid}/poweron")
         for node in self.nodes:
@@ -167,6 +171,7 @@ class Forward(ThreeNodes):
                 stranger.refused(404, method, f"/instances/{self.uuid}/{verb}")
         self.assertEqual("on", self.power(self.here))
 
+    @gate
     def test_trust_that_one_node_was_told_of_is_known_to_all(self):
         strangers = [node.client("strangers", "secret") for node in self.nodes]
         for verb, path, body, status in (
@@ -225,6 +230,7 @@ class Forward(ThreeNodes):
             self.assertEqual(401, answer.status, reason)
             self.assertIn(reason, answer.error)
 
+    @gate
     def test_what_was_passed_on_goes_no_further(self):
         answer = self.ask(self.sign(to=self.nodes[2].name), client=self.others[1])
         self.assertEqual(503, answer.status)

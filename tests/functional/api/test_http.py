@@ -12,11 +12,11 @@ import tempfile
 import threading
 import time
 
-from support.cluster import core
+from support.cluster import gate
 from support.sf_program import SfTest
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 DATA = random.Random(1).randbytes(1_000_000)
 
 

@@ -14,8 +14,10 @@ from support import openapi
 from releases import test_released
 from support.case import user_data
 from support.client import SSH_KEY
+from support.cluster import ci, gate
 from support.sf_program import REFUSED, USAGE, SfTest
 
+pytestmark = gate
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 NONSENSE = [[]]  # No field can have this value.
 VALUES = {"--diskspec": "size=7", "--networkspec": "network_uuid=n", "--videospec": "model=vga", "--metadata": "a=b",
@@ -211,6 +213,7 @@ class Input(SfTest):
                          self.client.call("GET", "/groups/dns")["published"])
         self.sf("group", "unpublish", "dns", "53/udp")
 
+    @ci
     def test_a_signature_is_in_no_log_error_or_event(self):
         uuid = self.client.create("signed", f"{self.empty}.gone?Signature=s3cret")["uuid"]
         error = self.client.wait(uuid, "error")["error_message"]

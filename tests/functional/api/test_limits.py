@@ -15,9 +15,10 @@ import unittest
 
 from support import stand_ins
 from support.client import SANITIZED, patience
-from support.cluster import SUPPORT, alone, cluster, core, slow, wait_for
+from support.cluster import SUPPORT, alone, cluster, gate, slow, wait_for
 from support.times import report, timed, within
 
+pytestmark = gate
 MEMORY = (4000 if SANITIZED else 500) << 10  # KiB, for the daemon at any time
 # The aim in seconds for 99 of 100 calls. In a flood of connections, the kernel's backlog may be full.
 # A client then tries again after one second, and after three.
@@ -146,7 +147,6 @@ class Limits(unittest.TestCase):
             self.flood("drip", 500, seconds=12, head=self.head("GET /instances"),
                        grows={"http_requests_refused_total": 499})
 
-    @core
     def test_bodies_that_drip(self):
         self.flood("drip", 500, seconds=3, head=self.head("POST /networks", "Content-Length: 500000"))
 

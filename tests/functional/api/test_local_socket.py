@@ -13,11 +13,11 @@ import unittest
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, Node, cluster, core, wait_for
+from support.cluster import SF, SYSTEM_KEY, Node, cluster, core, gate, wait_for
 from support.sf_program import NOT_ALLOWED, UNREACHABLE, USAGE
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 # This program stands in for the serial console of a guest, at the address and the port in its arguments.
 CONSOLE = f"""
 import socket, sys
@@ -68,6 +68,7 @@ class LocalSocket(ThreeNodes):
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stderr
 
+    @core
     def test_root_needs_no_key_and_can_act_in_a_namespace(self):
         local(self.first, "--namespace", "team", "network", "create", "front", "10.0.0.0/24")
         self.addCleanup(local, self.first, "--namespace", "team", "network", "delete", "front")
@@ -112,6 +113,7 @@ class LocalSocket(ThreeNodes):
         words = local(self.first, "namespace", "invite", "ann").split()
         self.assertEqual({node.url for node in self.nodes}, set(words[2].split(",")))
 
+    @core
     def test_the_public_port_still_needs_a_key(self):
         self.assertEqual(400, self.admin.bare("POST", "/auth", {"namespace": "system", "key": ""}).status)
         self.assertEqual(401, self.admin.bare("GET", "/nodes", headers={"Authorization": "Bearer none"}).status)

@@ -11,9 +11,10 @@ from typing import Any
 
 from support import disk_images
 from support.client import SSH_KEY, Client
-from support.cluster import cluster, wait_for
+from support.cluster import ci, cluster, gate, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
+pytestmark = gate
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 SPACES = "/auth/namespaces"
 SECRET = "twelve chars"
@@ -53,6 +54,7 @@ class Refusals(SfTest):
 
     # ---- names of others
 
+    @ci
     def test_an_administrators_bare_name_changes_nothing_of_a_tenant(self) -> None:
         self.client.call("POST", "/networks", {"name": "front", "netblock": "auto"})
         box = self.box(network=[{"network_uuid": "front"}])
@@ -98,6 +100,7 @@ class Refusals(SfTest):
             self.sf("instance", "delete", name, "--purge", client=client)
             plan(client=self.client)
 
+    @ci
     def test_an_administrators_url_deletes_no_image_of_a_tenant(self) -> None:
         artifact = self.client.call("POST", "/artifacts", {"url": self.empty})["uuid"]
         self.client.wait(artifact, "created", kind="artifacts")
@@ -105,6 +108,7 @@ class Refusals(SfTest):
         self.fails(NOT_FOUND, "image", "delete", self.empty, client=self.admin)
         self.sf("image", "delete", self.empty, "--namespace", self.own, client=self.admin)
 
+    @ci
     def test_a_name_that_means_another_image_for_the_caller_is_refused(self) -> None:
         theirs, ours = self.add_image(self.client, "lab", b"trap"), self.add_image(self.admin, "lab", b"meant")
         box = self.box()
@@ -157,6 +161,7 @@ class Refusals(SfTest):
         self.sf("namespace", "invite", self.own)
         self.assertEqual(3, len(self.client.call("GET", f"{SPACES}/{self.own}/keys")))
 
+    @ci
     def test_a_key_is_replaced_only_on_request(self) -> None:
         def logs_in(key: str) -> bool:
             return self.client.bare("POST", "/auth", {"namespace": self.own, "key": key}).status == 200
@@ -238,6 +243,7 @@ class Refusals(SfTest):
                 ("GET", "/events", {"event_type": "adit"}, "event_type")):
             self.assertEqual((400, "invalid", field), self.refusal(method, path, body, self.admin))
 
+    @ci
     def test_a_network_gets_no_reach_beyond_its_namespace(self) -> None:
         network = {"name": "ci", "netblock": "auto", "reach": ["example.com"]}
         self.client.call("POST", "/networks", network)

@@ -9,7 +9,7 @@ import threading
 import uuid
 
 from support import disk_images
-from support.cluster import core
+from support.cluster import core, gate
 from support.sf_program import NOT_ALLOWED, REFUSED, UNREACHABLE, USAGE, SfTest
 
 pytestmark = core
@@ -24,6 +24,7 @@ class Images(SfTest):
     def add(self, name: str, upload: str):
         return self.client.insist("PUT", f"/images/{name}", {"upload_uuid": upload})
 
+    @gate
     def test_a_name_means_its_newest_file_whoever_has_added_it(self) -> None:
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "disk.qcow2"
         file.write_bytes(disk_images.qcow2())
@@ -53,6 +54,7 @@ class Namespaces(SfTest):
     def invite(self, name: str, *flags: str) -> dict:
         return json.loads(self.sf("--json", "namespace", "invite", name, *flags, client=self.admin))
 
+    @gate
     def test_a_second_invitation_keeps_the_rights_of_its_key(self) -> None:
         name = self.new_namespace().namespace
         self.invite(name, "--keyname", "guest", "--read-only")
@@ -114,6 +116,7 @@ class Stranger(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = do_DELETE = answer
 
 
+@gate
 class UnexpectedAnswers(SfTest):
     def test_sf_ends_with_a_message_and_its_status(self) -> None:
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Stranger))

@@ -4,12 +4,12 @@
 import hashlib
 
 from support import disk_images
-from support.cluster import core
+from support.cluster import gate
 from support.sf_client_lines import (print_artifact, print_artifact_row, print_blob)
 from support.shapes import check_artifact
 from clients.test_imitated_commands import CommandTest
 
-pytestmark = core
+pytestmark = gate
 
 
 class Artifacts(CommandTest):

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from support import disk_images
 from support.case import NodeTest
 from support.client import SSH_KEY
-from support.cluster import core, wait_for
+from support.cluster import core, gate, wait_for
 from support.image_server import Held
 from support.openapi import Description
 from support.sf_client import Command, Refused, instance, network
@@ -18,6 +18,7 @@ from support.sf_client_lines import (print_event, print_instance, print_instance
                                      print_snapshot)
 from support.shapes import ARTIFACT, INSTANCE, NAMESPACE, check
 
+pytestmark = gate
 # Words that the client looks for in the page, and the route that must exist for each.
 CAPABILITIES = {
     "agentoperations-crud": "GET /agentoperations/{uuid}",
@@ -56,10 +57,10 @@ class CommandTest(NodeTest):
         return self.command().create_instance(instance(name, self.empty, **fields))
 
 
-@core
 class Session(CommandTest):
     """The steps before each command."""
 
+    @core
     def test_the_page_is_public_and_names_what_works_and_nothing_else(self):
         page = self.command().page
         routes = {f"{route.method} {route.path}" for route in
@@ -152,6 +153,7 @@ class Session(CommandTest):
 
 
 class Instances(CommandTest):
+    @core
     def test_create_list_show_delete(self):
         self.command().create_network(network("front"))
         made = self.made("web1", ssh_key=f"{SSH_KEY} b\n", user_data="aGVsbG8=",
@@ -286,6 +288,7 @@ class Instances(CommandTest):
 
 
 class Networks(CommandTest):
+    @core
     def test_create_list_show_addresses_route_delete(self):
         made = self.command().create_network(network("front", provide_nat=True))
         self.assertEqual(("created", True, True),
@@ -332,6 +335,7 @@ class Networks(CommandTest):
 
 
 class Namespaces(CommandTest):
+    @core
     def test_create_keys_trust_metadata_show_list_delete(self):
         name = f"{self.client.namespace}-cli"
         path = f"/auth/namespaces/{name}"

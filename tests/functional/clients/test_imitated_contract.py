@@ -6,12 +6,13 @@ import urllib.parse
 
 from support import contract_rows
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.image_server import Stall
 from support.openapi import Description
 from support.shapes import ERROR, wrong
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 # Routes that are not in this contract.
 OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/admin/cacert", "/join",
           "/objects", "/auth/namespaces/{name}/invitations", "/auth/namespaces/{name}/budget",

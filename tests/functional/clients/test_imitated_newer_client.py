@@ -6,12 +6,12 @@ import time
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, core, wait_for
+from support.cluster import ci, cluster, gate, wait_for
 from support.image_server import Stall
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 KEYS = "/auth/namespaces/team/keys"
 
 
@@ -48,6 +48,7 @@ class NewerClient(ThreeNodes):
         self.assertGreaterEqual(time.time(), int(expiry))
         self.assertEqual(401, self.log_in("brief", "first"))
 
+    @ci
     def test_a_restriction_that_cannot_be_obeyed_makes_no_key(self):
         soon = time.time() + 600
         for fields, field, words in (({"expiry": time.time() - 1}, "expiry", "in the past"),
@@ -70,6 +71,7 @@ class NewerClient(ThreeNodes):
         self.assertEqual(len(data), self.here.request("POST", f"/upload/{upload}", data).json)
         return self.here.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": upload})
 
+    @ci
     def test_a_blob_tells_its_checksums_to_its_owner(self):
         path = f"/blobs/{self.upload('summed', b'some bytes')['blob_uuid']}/checksum"
         for algorithm in ("sha256", "sha512"):

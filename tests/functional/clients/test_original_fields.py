@@ -4,7 +4,9 @@
 import re
 
 from support.case import NodeTest
+from support.cluster import gate
 
+pytestmark = gate
 NONSENSE = [[]]  # No request with this value changes anything.
 NIC = "network_uuid address macaddress model float"
 ANNOTATED = ("instances/{ref}", "networks/{ref}", "artifacts/{ref}", "interfaces/{uuid}", "blobs/{uuid}",

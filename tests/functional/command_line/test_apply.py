@@ -8,10 +8,11 @@ import subprocess
 
 from support import manual
 from support.client import SSH_KEY
-from support.cluster import SF, core, slow, wait_for
+from support.cluster import SF, ci, gate, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED, USAGE
 
+pytestmark = gate
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 IN_FRONT = {**BLANK, "network": [{"network_uuid": "front"}]}
 LAB = {
@@ -134,6 +135,7 @@ class Apply(ApplyTest):
         self.assertIn("was not created by this file", self.fails(USAGE, "apply", self.save(theirs)))
         self.assertEqual(["theirs"], [one["name"] for one in self.client.call("GET", "/networks")])
 
+    @ci
     def test_nothing_is_deleted_for_a_change_that_cannot_work(self):
         lab = {"name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}], "instances": [
             {**IN_FRONT, "name": "one", "ports": [{"port": 80}], "delete_after": "2h"},
@@ -174,7 +176,6 @@ class Recipes(ApplyTest):
             re.sub(r"( +)image: debian:13", rf"\1image: {image}\n\1memory: 128M\n\1spare_disk: 1G", text))
         return scripts
 
-    @core
     def test_a_class(self):
         begin, reset = self.recipe("A class with prepared labs", "lab.yaml", self.empty)
         self.assertEqual((2, 2), (begin.count("\n"), reset.count("\n")))

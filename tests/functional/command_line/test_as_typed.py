@@ -11,10 +11,11 @@ import subprocess
 import tempfile
 
 from support import disk_images
-from support.cluster import SF, Node, cluster
+from support.cluster import SF, Node, cluster, gate
 from support.sf_program import REFUSED, USAGE, SfTest
 from support.socket_agents import SocketAgents
 
+pytestmark = gate
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
 # The administrator's commands, in an order in which they work. "!" marks those that must fail here, mostly because

@@ -15,6 +15,7 @@ from support.cluster import SF, gate, slow, wait_for
 from support.folder_guest import FolderGuestTest
 from support.run_case import FAILED, RunTest
 
+pytestmark = gate
 # The cleaning of a build calls this cloud-init, which locks sf out early, and then waits.
 HOLD_CLEANING = """mkdir /run/cloud-init; touch /run/cloud-init/result.json
 echo 'rm ~/.ssh/authorized_keys; echo cleaning is held >/dev/console
@@ -176,7 +177,6 @@ class AtAnyByte(FolderGuestTest):
         self.assertRegex(f"{status} {said}", rf"\A{FAILED} sf: connection lost")
 
 
-@gate
 class WithRealFailures(RunTest):
     on_victim = True
 

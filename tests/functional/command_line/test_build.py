@@ -13,6 +13,7 @@ from support.cluster import SF, core, gate, slow, wait_for
 from support.debian_case import DebianTest
 from support.run_case import FAILED, RunTest
 
+pytestmark = gate
 BUILD = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "-e", "TOKEN", "sh", "install.sh")
 # The command `clean` of this cloud-init deletes what that of the real one does.
 WITH_BOOT_SCRIPT = """mkdir -p /run/cloud-init /var/lib /boot/cloud/scripts/per-boot /boot/cloud/instances
@@ -114,7 +115,6 @@ class Build(BuildTest):
         self.assertIn("no command specified", self.outcome("build", "ci", "mine")[1])
 
 
-@gate
 class WhatWasSent(BuildTest):
     def test_a_file_as_input_and_a_file_that_changes_during_the_boot(self):
         words = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "sh")

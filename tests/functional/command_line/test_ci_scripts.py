@@ -9,10 +9,11 @@ import subprocess
 import threading
 
 from support.client import DEADLINE
-from support.cluster import core, gate, slow, wait_for
+from support.cluster import gate, slow, wait_for
 from support.folder_guest import FolderGuestTest
 from support.run_case import FAILED, RunTest, without_waits
 
+pytestmark = gate
 SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "node/package/ci"
 LASTING, FOR_ONE_JOB = "lasting-token", "one-job-token"
 BUILD_FAILURE, SYSTEM_FAILURE = 41, 42
@@ -80,7 +81,6 @@ class StandInService(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@core
 class GitLabStages(FolderGuestTest):
     """The guest is a folder with the real bash. test_docker runs a job in a Debian."""
 
@@ -155,7 +155,6 @@ class WithStandIns(RunTest):
     def wait_unregistered(self):
         wait_for(lambda: not self.service.registered, 30, "the runner's registration is removed")
 
-    @gate
     def test_a_nightly_image_serves_a_job_of_each_stand_in_runner(self):
         # The first member idles on an empty disk, which saves a boot.
         self.sf("image", "add", "ci", self.empty)
@@ -202,7 +201,6 @@ class WithStandIns(RunTest):
         self.wait_gone(name)
         self.assertIsNone(runner.poll())
 
-    @core
     def test_mistakes_are_named_and_leave_nothing_at_the_stand_in_service(self):
         for words in (("github", f"{self.url}/repos/ann/app", "none"), ("forgejo", self.url, "repos/ann/app", "none")):
             status, said = self.ci(*words, GITHUB_TOKEN="wrong", FORGEJO_TOKEN="wrong")

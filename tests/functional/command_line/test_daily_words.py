@@ -6,10 +6,12 @@ import json
 
 from support.case import user_data
 from support.client import SSH_KEY
-from support.cluster import wait_for
+from support.cluster import ci, gate, wait_for
 from support.run_case import RunTest
 from support.sf_program import NOT_FOUND, REFUSED, USAGE
 from support.ssh_agent import make_key
+
+pytestmark = gate
 
 
 class DailyWords(RunTest):
@@ -52,6 +54,7 @@ class DailyWords(RunTest):
         self.assertEqual(USAGE, done.returncode, done)
         self.assertIn("user_data cannot name the file './db.yaml'", done.stderr)
 
+    @ci
     def test_a_plan_that_loses_a_disk_names_the_way_that_keeps_it(self) -> None:
         self.apply(ssh_key=SSH_KEY)
         self.assertRegex(self.apply("--dry-run", ssh_key=SSH_KEY, memory=256), "restart instance db")

@@ -11,8 +11,10 @@ import shlex
 
 from releases import test_released
 from support import openapi
+from support.cluster import gate
 from support.sf_program import USAGE, SfTest
 
+pytestmark = gate
 MACHINE = {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "video": {"model": "vga", "memory": 16384},
            "network": [{"network_uuid": "front"}]}
 # It must have one of each nested object.

@@ -7,10 +7,10 @@ import tempfile
 import threading
 import time
 
-from support.cluster import SF, SYSTEM_KEY, alone, core, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, alone, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 
 
 class Failover(ThreeNodes):

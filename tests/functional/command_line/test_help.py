@@ -7,8 +7,9 @@ import subprocess
 import unittest
 
 from support import manual
-from support.cluster import BUILD, SF
+from support.cluster import BUILD, SF, core, gate
 
+pytestmark = gate
 SF_NODE = BUILD / "node/sf-node"
 HELP = manual.ROOT / "node/help"
 
@@ -18,6 +19,7 @@ class Help(unittest.TestCase):
         self.reference = subprocess.check_output([HELP / "print-reference", SF, SF_NODE], text=True)
         self.commands = re.findall(r"(?m)^##+ `(.*)`", self.reference)
 
+    @core
     def test_the_reference_is_current(self) -> None:
         self.assertEqual(manual.page("reference.md").splitlines(), self.reference.splitlines(),
                          "docs/reference.md is stale: cmake --build --preset test --target reference")

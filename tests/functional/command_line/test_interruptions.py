@@ -10,11 +10,12 @@ from unittest import TestCase
 
 from support import disk_images
 from support.client import DEADLINE, SSH_KEY
-from support.cluster import SF, Node, cluster, wait_for
+from support.cluster import SF, Node, cluster, gate, wait_for
 from support.farm import OPTIONS, Tenant
 from support.image_server import Held
 from support.sf_program import NOT_FOUND, NOT_READY, SfCommands, SfTest
 
+pytestmark = gate
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 

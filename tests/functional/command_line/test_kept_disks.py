@@ -8,11 +8,10 @@ import uuid
 
 from model import marks
 from support.client import SSH_KEY
-from support.cluster import core, wait_for
+from support.cluster import wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 DB = {"name": "db", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 LAB = {"name": "lab", "instances": [DB]}
 

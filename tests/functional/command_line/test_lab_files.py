@@ -16,11 +16,11 @@ import yaml
 from model import marks
 from support import disk_images, manual
 from support.client import SSH_KEY
-from support.cluster import SF, cluster, core, wait_for
+from support.cluster import SF, ci, cluster, core, gate, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 NOTHING = "nothing to change\n"
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
@@ -76,6 +76,7 @@ class LabFiles(LabFileTest):
     options = {"LIBVIRT_URI": "test:///default", "CPU_OVERCOMMIT_RATIO": str(32 / os.cpu_count()),
                "RAM_OVERCOMMIT_RATIO": "10"}
 
+    @core
     def test_the_first_file_of_the_manual(self):
         def without_addresses(text):
             return re.sub(r"\d+(\.\d+){3}", "ADDRESS", text)
@@ -103,6 +104,7 @@ class LabFiles(LabFileTest):
         self.assertEqual(3, self.apply(lab, "--yes").count("replace network"))
         self.assertEqual(["new"], with_dns(self.client))
 
+    @core
     def test_an_export_makes_a_copy(self):
         notes = {"end": "abc\r", "two": "a\rb", "csi": "a\u009b31m", "emoji": "😀", ".": "no", "..": "007"}
         lab = {"name": "lab", "x-common": 1,
@@ -130,6 +132,7 @@ class LabFiles(LabFileTest):
         self.assertRegex(self.client.history("one"), "open ports of [0-9.]+: 80, 443")
         self.assertEqual({"sf-apply": "lab"}, self.client.call("GET", "/networks/front/metadata"))
 
+    @core
     def test_the_plan_has_values_and_disks(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db", "disk": [{"size": 1}, {"size": 2}]},
                                             {**BLANK, "name": "job", "delete_after": "2h"}],
@@ -146,6 +149,7 @@ class LabFiles(LabFileTest):
                           "    to go back within 1d: sf instance restore db --undo"],
                          self.apply(lab, "--dry-run").splitlines())
 
+    @ci
     def test_a_successor_that_fails_saves_the_other_disks(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": name} for name in ("one", "two", "dropped")]}
         self.apply(lab)
@@ -176,6 +180,7 @@ class LabFiles(LabFileTest):
             lab = {"name": "lab", "groups": [{"name": "web", "keep": keep, "instance": {**BLANK, "memory": size}}]}
             self.assertIn("memory quota exceeded", self.refusal(lab, "--dry-run"))
 
+    @ci
     def test_a_network_that_is_in_use_stays(self):
         infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
         app = {"name": "app", "networks": ["own"],
@@ -188,6 +193,7 @@ class LabFiles(LabFileTest):
         self.assertIn("db uses network own, which is no longer in the file", self.refusal({**app, "networks": []}))
         self.assertEqual(NOTHING, self.apply(app))
 
+    @ci
     def test_owners(self):
         lab = {"name": "old", "instances": [{**BLANK, "name": "db"}]}
         self.apply(lab)
@@ -214,6 +220,7 @@ class LabFiles(LabFileTest):
         self.apply(lab, "--delete", "--yes")
         self.assertEqual({}, self.uuids())
 
+    @ci
     def test_a_copy_of_a_file_shares_its_network_but_not_its_machines(self):
         lab = {"name": "pr-1", "delete_after": "2h", "networks": ["front"]}
         machines = {"instances": [{**BLANK, "name": "db"}], "groups": [{"name": "web", "keep": 0, "instance": BLANK}]}
@@ -278,6 +285,7 @@ class LabFiles(LabFileTest):
     def test_the_export_of_system_leaves_out_the_floating_network(self):
         self.assertNotIn("floating", self.sf("export", client=self.admin))
 
+    @ci
     def test_only_an_answer_to_the_present_plan_counts(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
         self.apply(lab)
@@ -299,6 +307,7 @@ class LabFiles(LabFileTest):
             self.assertIn("has changed since this plan", process.stderr.read())
         self.assertEqual({"db", "new"}, set(self.uuids()))
 
+    @ci
     def test_new_members_need_no_yes_and_other_losses_do(self):
         web = {"name": "web", "instance": {**BLANK, "user_data": "#!/bin/sh\necho 1\n"}}
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}], "groups": [web]}
@@ -311,6 +320,7 @@ class LabFiles(LabFileTest):
         self.assertIn("change group web: instance\n", self.apply(lab))
         self.assertEqual((NOTHING, {("db", before["db"])}), (self.apply(lab), self.uuids().items() & before.items()))
 
+    @ci
     def test_an_instance_that_can_be_restored_is_not_created_empty_without_a_yes(self):
         def snapshot_and_delete(name):
             self.client.call("POST", "/instances/db/poweroff")  # The test driver copies no running disk.
@@ -337,6 +347,7 @@ class LabFiles(LabFileTest):
         snapshot_and_delete("tuesday")
         self.assertIn(f"first run sf instance restore {last} tuesday.", self.refusal(lab))
 
+    @core
     def test_a_file_expires_with_all_its_objects_some_time_after_its_last_apply(self):
         def let_pass(seconds):
             self.bed.sql(self.database, f"UPDATE lab_deadlines SET delete_at = delete_at - {seconds}"
@@ -373,6 +384,7 @@ class LabFiles(LabFileTest):
         self.assertEqual(["db"], [one["instance_name"] for one in self.client.call("GET", "/kept-disks")])
         self.assertIn("create instance db", self.apply(preview))
 
+    @ci
     def test_an_existing_instance_gets_no_deadline_without_a_yes(self):
         lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
         self.apply(lab)
@@ -385,6 +397,7 @@ class LabFiles(LabFileTest):
         self.assertEqual(REFUSED, done.returncode, done)
         self.assertRegex(done.stderr, "will delete (db, prod|prod, db), 2h after")
 
+    @ci
     def test_applied_files_are_listed_and_deleted_by_their_names(self):
         self.apply({"name": "shop", "delete_after": "1d", "networks": ["front", "back"],
                     "instances": [{**BLANK, "name": "db"}], "groups": [{"name": "web", "instance": BLANK}]})

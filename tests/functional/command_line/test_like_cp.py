@@ -7,11 +7,9 @@ import re
 import stat
 
 from support import manual
-from support.cluster import core, wait_for
+from support.cluster import ci, gate, wait_for
 from support.copy_cases import CopyCase, snapshot
 from support.folder_guest import NOBODY, FolderGuestTest
-
-pytestmark = core
 
 
 class Model:
@@ -136,6 +134,7 @@ def describe(facts):
     return facts and f"{stat.filemode(facts[0])} {facts[1]}:{facts[2]} {facts[3]!r:.40}"
 
 
+@gate
 class BesideCp(FolderGuestTest):
     def test_the_manual_lists_the_differences(self):
         listed = re.findall(r"(?m)^\* (.*?)\.", manual.section("`sf cp`").partition("differs from `cp -r`")[2])
@@ -171,6 +170,7 @@ class BesideCp(FolderGuestTest):
             mkdir -m 700 there; sf cp box:../there .; stat -c %a there
             cp -a /dev/null null; sf cp box:a null; stat -c %F null; stat -c %Y there/a"""))
 
+    @ci
     def test_a_source_does_not_replace_the_copy_of_another_one(self):
         for words in ("cp -r a/x b/x to", "sf cp a/x b/x box:to", "sf cp box:a/x box:b/x to"):
             self.empty(self.here)
@@ -195,6 +195,7 @@ class BesideCp(FolderGuestTest):
             sf cp /proc/version box:; ln -s /proc/version $GUEST/link; sf cp box:link .
             grep -q Linux link; cmp link $GUEST/version"""))
 
+    @ci
     def test_a_guest_that_cannot_write_all_keeps_its_files(self):
         for guest in self.guests:
             for source in ("a", "."):

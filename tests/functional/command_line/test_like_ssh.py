@@ -10,10 +10,10 @@ import socketserver
 import struct
 import threading
 
-from support.cluster import core, wait_for
+from support.cluster import ci, gate, wait_for
 from support.folder_guest import INSTANCE, FolderGuestTest
 
-pytestmark = core
+pytestmark = gate
 ODD = ("", " ", "-", "--", "help", "box", "ssh", "run", "ls", "a b", "it's", '"$HOME" `id` *', "\\n%s!", "line\nbreak",
        "A=1", "-it", "-tt", "--json=false", "--namespace=ci", "größe", os.fsdecode(b"\xff"))
 OF_SF = (["--json"], ["--simple"], ["--namespace", "me"], ["--namespace=me"], ["--async", "block"], ["--key", "help"])
@@ -144,6 +144,7 @@ class Job(FolderGuestTest):
         for guest in self.guests:
             self.assertEqual((137, ""), self.outcome("sf", "run", "image", "sh", "-c", "kill -9 $$", guest=guest))
 
+    @ci
     def test_what_has_changed_on_both_sides_is_kept_twice(self):
         status, said = self.shell("""mkdir gone; echo old | tee both alike mine theirs deleted kind tool >gone/a
             sf run image --in . --out . sh -c 'echo job | tee both alike theirs deleted >new; chmod +x tool

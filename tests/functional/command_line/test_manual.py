@@ -10,9 +10,10 @@ import subprocess
 import tempfile
 
 from support.case import NodeTest, guest
-from support.cluster import SF, SUPPORT
+from support.cluster import SF, SUPPORT, gate
 from support.manual import examples
 
+pytestmark = gate
 IMAGE = "http://example.com/debian.qcow2"
 STAND_IN = SUPPORT / "sf_client_stand_in.py"
 

@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import time
 
-from support.cluster import Node, cluster, core
+from support.cluster import Node, cluster, gate
 from support.sf_program import REFUSED, USAGE, SfTest
 
-pytestmark = core
+pytestmark = gate
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 UNSET = {"SHAKENFIST_API_URL": "", "SHAKENFIST_NAMESPACE": "", "SHAKENFIST_KEY": ""}
 

@@ -12,11 +12,10 @@ import tempfile
 
 from model import marks
 from support import disk_images, manual
-from support.cluster import cluster, core, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.image_server import Status
 from support.sf_program import REFUSED, SfTest
 
-pytestmark = core
 BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 
 
@@ -70,6 +69,7 @@ class NoSurprises(SfTest):
 
     # ---- images
 
+    @gate
     def test_a_command_with_several_names_acts_on_each_with_any_switch(self):
         usage = r"(?ms)^`sf (\w+ [a-z-]+) (?:\[OPTIONS\] )?[A-Z]+\.\.\.`$(.*?)^#"
         commands = dict(re.findall(usage, manual.page("reference.md")))
@@ -116,6 +116,7 @@ class NoSurprises(SfTest):
         self.sf("instance", "rebuild", "box", request["image"])
         self.assert_box_has(file)
 
+    @gate
     def test_an_add_asks_the_source_each_time_and_fails_with_it(self):
         for file in (self.file(), self.file()):
             url = self.offer("disk", pathlib.Path(file).read_bytes())
@@ -130,6 +131,7 @@ class NoSurprises(SfTest):
         self.box(disk=[{"base": "mine"}])
         self.assert_box_has(file)
 
+    @gate
     def test_a_roll_checks_the_file_that_its_url_has_now(self):
         self.node.stop()
         self.node.start({"IMAGE_CHECK_INTERVAL": "1"})
@@ -176,6 +178,7 @@ class NoSurprises(SfTest):
         self.assertEqual(taken, json.loads(self.sf("--json", "instance", "snapshots", "box")))
         self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
 
+    @gate
     def test_each_style_lists_the_same_snapshots_and_each_kind_can_be_deleted(self):
         box = self.box()
         named = self.client.take_named_snapshot(box, "monday")
@@ -213,6 +216,7 @@ class NoSurprises(SfTest):
 
     # ---- names
 
+    @gate
     def test_a_name_that_means_something_else_is_pointed_out(self):
         blob = self.client.take_unnamed_snapshot(self.box())["blob_uuid"]
         self.assertIn(f"none refers to a blank disk; to use this label, specify sf://label/{self.own}/none",
@@ -236,6 +240,7 @@ class NoSurprises(SfTest):
         self.assert_box_has(cd)
         self.assert_box_has(mark.decode(), disk=1)
 
+    @gate
     def test_a_word_keeps_its_meaning_and_a_new_word_gets_its_own(self):
         self.client.upload("img", pathlib.Path(self.file()).read_bytes())
         self.warns("previously referred to sf://upload/", "image", "add", "img", labelled := self.file())
@@ -253,6 +258,7 @@ class NoSurprises(SfTest):
         box = self.client.show("box")
         self.assertEqual(("img", f"sf://label/{self.own}/img"), (box["disk_spec"][0]["base"], box["disks"][0]["image"]))
 
+    @gate
     def test_two_names_that_may_part_are_told_apart(self):
         self.sf("image", "add", "test", file := self.file())
         self.sf("image", "add", "prod", file)
@@ -283,6 +289,7 @@ class NoSurprises(SfTest):
         self.admin.call("POST", "/groups", group)
         self.assertIn("the group is set to keep 0 members", refusal("--from", "ci"))
 
+    @gate
     def test_a_blank_after_a_name_changes_nothing(self):
         credentials = base64.b64encode(f"{self.own} :secret".encode()).decode()
         made = self.client.bare("POST", "/instances", {"name": "box", **BLANK, "placed_on": f"{self.node.name} "},
@@ -339,6 +346,7 @@ class NoSurprises(SfTest):
 
     # ---- bounds
 
+    @gate
     def test_no_file_gets_past_a_quota(self):
         self.limit(disk=0)
         self.assertIn("disk quota exceeded in namespace", self.fails(REFUSED, "image", "add", "u", self.empty))

@@ -6,9 +6,11 @@ import subprocess
 import tempfile
 
 from support.case import guest
-from support.cluster import BOOT, core, gate, slow
+from support.cluster import BOOT, gate, slow
 from support.run_case import RunTest
 from support.ssh_agent import MAX_AUTH_TRIES, make_key, ssh_agent
+
+pytestmark = gate
 
 
 class OpenSsh(RunTest):
@@ -31,7 +33,6 @@ class OpenSsh(RunTest):
         self.sf("instance", "add-key", "box", f"{self.here / name}.pub")
         return self.here / name
 
-    @core
     def test_each_login_works_with_and_without_a_full_agent(self) -> None:
         (self.here / "sf.conf").write_text(self.sf("ssh-config"))
         for agent in ({}, self.full):
@@ -42,7 +43,6 @@ class OpenSsh(RunTest):
                                env=self.environment(**agent), stdin=subprocess.DEVNULL)
         self.sf("ssh", "-i", str(self.keys / "managed"), "box", "true", HOME=str(self.here), **self.full)
 
-    @gate
     def test_a_key_that_only_the_agent_has_works_in_any_place(self) -> None:
         agent = self.enterContext(ssh_agent(MAX_AUTH_TRIES, self.keys / "managed"))
         self.sf("ssh", "box", "true", HOME=str(self.here), **agent)
@@ -67,6 +67,5 @@ class OpenSsh(RunTest):
         line = f"echo ran; cp -n {keys} /tmp/keys; echo '{new_key}' >{keys}; exit 255"
         self.assertEqual("ran\n", self.run_sf("ssh", "box", line, **agent).stdout)
 
-    @gate
     def test_a_job_runs_with_a_full_agent(self) -> None:
         self.assertEqual((0, b"hello\n", ""), self.job(self.image, "--memory", "192", "echo", "hello", **self.full))

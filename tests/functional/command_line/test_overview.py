@@ -6,6 +6,8 @@ import re
 from support.cluster import gate, wait_for
 from support.sf_program import SfTest
 
+pytestmark = gate
+
 
 class Overview(SfTest):
     def setUp(self) -> None:
@@ -45,7 +47,6 @@ class Overview(SfTest):
         self.run_sf("instance", "rebuild", "db", "--yes")
         self.assertEqual({"db": "5 days"}, self.ages())
 
-    @gate
     def test_usage_shows_how_full_the_file_of_each_disk_is(self) -> None:
         uuid = self.create("box", disk=[{"size": 2}, {"size": 1}, {"size": 1, "type": "cdrom"}])
         self.sf("instance", "poweroff", "box")

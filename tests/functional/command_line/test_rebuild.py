@@ -3,11 +3,11 @@
 import json
 
 from support import disk_images
-from support.cluster import core, wait_for
+from support.cluster import ci, gate, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED
 
-pytestmark = core
+pytestmark = gate
 
 
 class Rebuild(RunTest):
@@ -33,6 +33,7 @@ class Rebuild(RunTest):
         bare = self.made("create", "bare", "1", "128", "-d", "1")
         self.assertEqual((None, []), (bare["ssh_key"], bare["interfaces"]))
 
+    @ci
     def test_a_rebuild_keeps_addresses_and_ports_and_checks_first(self):
         self.made("create", "box", self.empty, "--memory", "128", "--delete-after", "2h", "-m", "a=b")
         self.sf("instance", "float", "box", "--ports", "22")

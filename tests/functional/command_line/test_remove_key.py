@@ -7,11 +7,12 @@ import subprocess
 
 from support.case import user_data
 from support.client import SSH_KEY
-from support.cluster import BOOT, SF, slow, wait_for
+from support.cluster import BOOT, SF, gate, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import USAGE
 from support.ssh_agent import make_key
 
+pytestmark = gate
 TYPE_ONLY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5"  # Every key of the type begins like this.
 
 

@@ -8,10 +8,11 @@ import time
 
 from support import manual
 from support.client import DEADLINE
-from support.cluster import BOOT, core, gate, slow, wait_for
+from support.cluster import BOOT, ci, core, gate, slow, wait_for
 from support.run_case import FAILED, RunTest
 from support.times import check_time, timed
 
+pytestmark = gate
 LEASE, RENEWAL = 90, 10  # seconds
 ODD = (b"a b", b"-n", b"it's $HOME *", b"line\nbreak", b"\xff\xfe", "größe".encode(), b"x" * 200)
 OWN_SERVER = """tar -C / -xf /boot/ssh.tar; mkdir -p ~/.ssh; cut -f2 /run/meta | grep ^ssh- >~/.ssh/authorized_keys
@@ -73,7 +74,6 @@ class Run(RunTest):
     def test_the_instance_of_a_killed_job_is_deleted_in_time(self):
         self.test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing()
 
-    @gate
     def test_a_lost_stream_fails_and_still_brings_only_harmless_files(self):
         status, _, errors = self.on_tiny("--out", "out", "--", "sh", "-c", """
             mkdir -p out; cd out; echo once >>runs; chown 7:7 runs; chmod 6755 runs
@@ -84,7 +84,6 @@ class Run(RunTest):
         self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))
         self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
 
-    @gate
     def test_reach_makes_a_network_that_ends_with_the_machine(self):
         # sf gives the node only a second to record a refusal, so the command stays until its input ends.
         job = self.start(self.tiny, "--memory", "128", "--name", "shut", "--reach", "good.example", "--",
@@ -101,6 +100,7 @@ class Run(RunTest):
         self.sf("network", "reach", "ci", "all")
         self.assertIsNone(self.client.call("DELETE", "/networks/ci")["reach"])
 
+    @ci
     def test_a_job_reaches_a_neighbour_only_in_a_network_of_its_choice(self):
         def neighbour(name, network):
             self.run_sf("instance", "create", name, self.tiny, "--memory", "128", "-n", network).check_returncode()
@@ -120,7 +120,6 @@ class Run(RunTest):
         self.assertEqual((FAILED, b""), (status, output))
         self.assertIn("host key does not match the one it reported", errors)
 
-    @gate
     def test_a_guest_that_does_not_come_up(self):
         status, _, errors = self.job(self.empty, "--memory", "128", "--name", "silent", "--boot-timeout", "1s")
         self.assertEqual(FAILED, status)
@@ -139,7 +138,6 @@ class Run(RunTest):
         self.client.delete(self.named("kept")[0]["uuid"])
 
 
-@gate
 class FromGroup(RunTest):
     def group(self, *words):
         self.assertEqual(0, self.run_sf("group", "create", "ci", *words).returncode)

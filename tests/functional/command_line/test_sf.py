@@ -13,10 +13,11 @@ import time
 from support import disk_images
 from support.case import guest
 from support.client import DEADLINE, SSH_KEY
-from support.cluster import SF, core
+from support.cluster import SF, core, gate
 from support.image_server import Held
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, UNREACHABLE, USAGE, SfTest
 
+pytestmark = gate
 # The script begins with the key of system.
 DAY = """\
 sf namespace create team1
@@ -217,6 +218,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         status, asked = self.typed("namespace", "delete-key", client.namespace, "k", keys="n\n", client=client)
         self.assertEqual((REFUSED, True), (status, "last key" in asked))
 
+    @core
     def test_a_login_asks_for_the_key_and_keeps_it(self):
         nothing = {"SHAKENFIST_API_URL": "", "SHAKENFIST_NAMESPACE": "", "SHAKENFIST_KEY": ""}
         with tempfile.TemporaryDirectory() as home:
@@ -302,6 +304,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.assertIn("is read-only", self.fails(REFUSED, "apply", "--dry-run", "-", client=visitor,
                                                  stdin="name: lab\nnetworks:\n  - {name: lan, netblock: auto}\n"))
 
+    @core
     def test_scripts_can_tell_failures_apart(self):
         self.assertIn("not found", self.fails(NOT_FOUND, "instance", "show", "nobody"))
         self.assertIn("not found", self.fails(NOT_FOUND, "network", "delete", "a/b"))
@@ -373,6 +376,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.sf("node", "events", "h1", "-t", "audit", "-l", "1", client=self.admin)
         self.assertRegex(self.sf("node", "show", "h1", client=self.admin), r"Name: +h1\n")
 
+    @core
     def test_a_shell_completes_words_and_names(self):
         self.sf("network", "create", "front-door", "10.8.0.0/24")
         for shell in (

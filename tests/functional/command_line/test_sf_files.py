@@ -9,11 +9,11 @@ import tempfile
 
 from support import disk_images
 from support.client import DEADLINE
-from support.cluster import SF, core, wait_for
+from support.cluster import SF, core, gate, wait_for
 from support.image_server import Dated
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
-pytestmark = core
+pytestmark = gate
 
 
 class Files(SfTest):
@@ -21,6 +21,7 @@ class Files(SfTest):
     def other_files(self):
         return {one["uuid"]: one for one in json.loads(self.sf("--json", "image", "list", "--other"))}
 
+    @core
     def test_a_file_is_uploaded_and_labelled(self):
         data, own = disk_images.raw(b"by sf", 5 << 20), self.client.namespace
         with tempfile.NamedTemporaryFile() as file:
@@ -121,6 +122,7 @@ class Files(SfTest):
         self.assertEqual(good, fetched(b"good", 1_700_000_000))
         self.assertEqual(good, fetched(b"not read, because the date is the same", 1_700_000_000))
 
+    @core
     def test_a_snapshot_is_downloaded_to_a_new_directory_whole_or_by_disk(self):
         client = self.new_namespace()
         uuid = client.wait(client.create("a", disk=[{"base": self.empty}, {"size": 1}])["uuid"], "created")["uuid"]
@@ -140,6 +142,7 @@ class Files(SfTest):
         self.fails(USAGE, "image", "download", "mine", f"{folder}/no/", "-d", "vda", client=client)
         self.assertFalse((folder / "no").exists())
 
+    @core
     def test_a_clone_for_another_namespace_gets_the_reason(self):
         owner = self.new_namespace()
         owner.take_named_snapshot(owner.wait(owner.create("a", self.empty)["uuid"], "created")["uuid"], "s")
@@ -182,6 +185,7 @@ class Files(SfTest):
         client.call("POST", "/instances", {**request, "name": "more", "image": "golden", "spare_disk": 2})
         self.assertEqual(size + (2 << 30), saved_size("more"))
 
+    @core
     def test_a_saved_disk_is_kept_by_its_name_alone(self):
         uuid = self.client.create("labelled", self.empty, uefi=True)["uuid"]
         self.client.wait(uuid, "created")

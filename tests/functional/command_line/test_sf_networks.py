@@ -3,7 +3,7 @@
 
 import re
 
-from support.cluster import core
+from support.cluster import core, gate
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
 pytestmark = core
@@ -11,6 +11,7 @@ pytestmark = core
 
 class Networks(SfTest):
 
+    @gate
     def test_the_deletion_of_a_network_says_for_whom_it_waits(self):
         self.sf("network", "create", "busy", "10.0.0.0/24")
         self.client.create("user1", self.empty, network=[{"network_uuid": "busy"}])
@@ -76,6 +77,7 @@ class Networks(SfTest):
         self.sf("instance", "float", "shop", "--ports", "all")
         self.assertIsNone(self.client.show("shop")["interfaces"][0]["open_ports"])
 
+    @gate
     def test_a_create_in_a_trusting_namespace_succeeds_although_it_cannot_be_watched(self):
         own, friend = self.client.namespace, self.new_namespace()
         self.sf("namespace", "add-trust", own, friend.namespace)
@@ -85,6 +87,7 @@ class Networks(SfTest):
                          done.stderr)
         self.client.wait(self.client.show("gift")["uuid"], "created")
 
+    @gate
     def test_trust_addresses_and_another_interface(self):
         own, friend = self.client.namespace, self.new_namespace().namespace
         self.assertIn(friend, self.sf("namespace", "add-trust", own, friend))

@@ -9,9 +9,11 @@ import stat
 import subprocess
 
 from support.case import guest
-from support.cluster import core, gate, slow, wait_for
+from support.cluster import gate, slow, wait_for
 from support.run_case import FAILED, RunTest, without_waits
 from support.times import measured
+
+pytestmark = gate
 
 
 def make_key(path, passphrase=""):
@@ -42,7 +44,6 @@ class LikeCirros(ShellTest):
     def events(self):
         return [one["message"] for one in self.client.events("box") if "port" in one["message"]]
 
-    @core
     def test_a_box_from_its_first_boot_to_its_second(self):
         self.assertEqual((0, "cirros\n"), self.shell(
             f"sf instance create box {self.cirros} --memory 128 >/dev/null; sf ssh box id -un"))
@@ -91,7 +92,6 @@ class LikeCirros(ShellTest):
         self.assertEqual((1, "sf: site: skipped guarded/bad: symbolic link points outside the copied path\n"),
                          self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded"))
 
-    @gate
     def test_run_finds_the_user_and_a_refused_login_is_its_own_failure(self):
         run = f"sf run -it --rm {self.cirros} --memory 128 --boot-timeout 5m"  # sf then shows the console.
         self.assertEqual((0, "cirros\n2\n"), self.shell(
@@ -120,7 +120,6 @@ class AsALocalCommand(ShellTest):
     def run_on_tiny(self):
         return f"sf run {self.tiny} --memory 128"
 
-    @gate
     def test_variables_are_nowhere_else_and_only_changes_come_back_also_after_a_signal(self):
         self.assertEqual((0, ""), self.shell("""mkdir venv; ln -s /usr/bin/python3 venv/python; mkfifo venv/pipe
             echo old | tee edited deleted >same-size; ln edited twin; printf 'FILE=secret-2 $x\\r\\n' >env"""))
@@ -183,7 +182,6 @@ class AsALocalCommand(ShellTest):
                          {one["uuid"] for one in self.client.call("GET", "/instances", {"all": True})})
 
 
-@gate
 class Tiny(ShellTest):
     def test_the_first_login_knows_the_host_key_and_a_new_password_is_set(self):
         make_key(self.home / ".ssh/id_ed25519")
@@ -196,7 +194,6 @@ class Tiny(ShellTest):
         self.assertEqual((0, hashed + "\n"), self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
 
 
-@gate
 class SilentGuest(ShellTest):
     def test_ssh_and_cp_say_why_they_stop_waiting(self):
         make_key(self.home / ".ssh/id_ed25519")
@@ -207,7 +204,6 @@ class SilentGuest(ShellTest):
             self.assertIn("no console output for 0 s; trying to log in anyway (see --async)", said)
 
 
-@gate
 class Inventory(ShellTest):
     POLLS = 70  # The pauses of sf allow no more in one deadline of 10 s. A slow machine makes fewer.
 

@@ -4,8 +4,10 @@ folder stands in for the guest."""
 
 import threading
 
+from support.cluster import gate
 from support.folder_guest import INSTANCE, FolderGuestTest
 
+pytestmark = gate
 REFUSAL = b"Not allowed at this time\r\n"
 
 

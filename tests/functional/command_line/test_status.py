@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import time
 
-from support.cluster import SF, SYSTEM_KEY, core, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, core, gate, slow, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
-pytestmark = core
+pytestmark = gate
 
 
 def is_change(event):
@@ -26,6 +26,7 @@ class Status(SfTest):
     def events(self, *words, **options):
         return list(filter(is_change, json.loads(self.sf("--json", "events", *words, **options))))
 
+    @core
     def test_a_namespace_sees_its_own_problems_and_quota(self):
         ann, bob = self.new_namespace(), self.new_namespace()
         self.as_admin("namespace", "limit", ann.namespace, "--cpus", "16")
@@ -85,6 +86,7 @@ class Status(SfTest):
         for words in (("--by", ""), ("",), ("--type", ""), ("--until", "20271340")):
             self.fails(USAGE, "events", *words)
 
+    @core
     def test_events_say_who_acted_and_outlive_their_objects(self):
         ann = self.new_namespace()
         uuid = ann.wait(ann.create("box")["uuid"], "created")["uuid"]
@@ -150,6 +152,7 @@ class Status(SfTest):
         self.admin.call("POST", f"/artifacts/{label['uuid']}/share")
         self.client.call("POST", "/instances", request)
 
+    @core
     def test_an_invitation_is_one_line_and_logins_are_kept(self):
         home = self.enterContext(tempfile.TemporaryDirectory())
 

@@ -6,9 +6,10 @@ import re
 import time
 
 from support.client import Client
-from support.cluster import Node, core, wait_for
+from support.cluster import Node, core, gate, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
+pytestmark = gate
 BLANK = ("--disk", "1", "--force", "1", "64")
 
 
@@ -137,6 +138,7 @@ class Tags(SfTest):
         self.assertEqual((REFUSED, "b: done\n"), (done.returncode, done.stdout))
         self.assertRegex(done.stderr, "sf: a: .*paused")
 
+    @core
     def test_a_deletion_by_tag_asks_or_needs_yes(self) -> None:
         for name, tag in (("a", "x"), ("b", "x"), ("c", "y"), ("d", "z")):
             self.create(name, tag)

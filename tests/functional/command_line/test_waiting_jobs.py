@@ -4,9 +4,10 @@ import select
 import signal
 
 from support.client import DEADLINE
-from support.cluster import wait_for
+from support.cluster import gate, wait_for
 from support.run_case import FAILED, RunTest
 
+pytestmark = gate
 REFUSALS = 'api_requests_total{method="POST",route="/instances",status="507"}'
 
 

@@ -15,7 +15,6 @@ from support.galera import Load
 from support.manual import commands
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 # The commands of the manual, without the name of the file.
 BACKUP, RESTORE = [words[1:-1] for words in commands("Backup and restore")]
 BYTES = b"what somebody has uploaded\n" * 5000
@@ -126,6 +125,7 @@ class Backup(ThreeNodes):
             self.assertEqual(status, answer.status, (space, key))
         self.assertEqual(["system", "friend"], self.admin.call("GET", "/auth/namespaces/team")["trust"]["full"])
 
+    @core
     def test_a_lost_database_is_restored_and_the_nodes_go_on_where_it_was(self):
         first, second = self.nodes
         self.grant_access()
@@ -368,6 +368,7 @@ class Backup(ThreeNodes):
             except OSError:
                 continue
 
+    @core
     def test_it_goes_to_nobody_who_may_not_have_it(self):
         first = self.nodes[0]
         old = os.umask(0)

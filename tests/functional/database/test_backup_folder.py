@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 
 from support import damage, saved_directory
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, core, gate, slow, wait_for
 from support.offsite import daily_schedule, offsite_script
 from support.small_disk import small_disk
 from support.three_nodes import ThreeNodes
@@ -199,6 +199,7 @@ class BackupFolder(ThreeNodes):
         self.assertRegex(self.second.status()[1], "Notice: .*400 days old")
         self.assertEqual(then, self.second.figure("backup_timestamp_seconds"))
 
+    @gate
     def test_an_unprotected_cluster_says_so_until_the_operator_decides(self) -> None:
         def wait_notices(*names: str) -> None:
             def found() -> tuple[str, ...]:
@@ -239,6 +240,7 @@ class BackupFolder(ThreeNodes):
         head = json.loads(last.read_bytes().partition(b"\n")[0])
         self.assertGreater(head["sequence"], time.time() + 364 * 86400)
 
+    @core
     def test_a_repeat_reads_only_new_files_and_only_prune_deletes(self) -> None:
         near, far = self.upload(self.first, "near"), self.upload(self.second, "far")
         self.assertRegex(self.save(), r"(?s)Files: 2 \(2 new\).*on this node's own disk")

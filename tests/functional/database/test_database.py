@@ -10,12 +10,12 @@ import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import LONG, alone, core, slow, wait_for
+from support.cluster import LONG, alone, core, gate, slow, wait_for
 from support.image_server import Slow
 from support.times import check_time, timed, within
 from support.waiting import Pending
 
-pytestmark = core
+pytestmark = gate
 OUTAGE = 60 if LONG else 20  # seconds
 PATIENCE = 5  # maximum time that a write waits for the database
 FLOATING_NETWORK = "f10a7176-0000-4000-8000-000000000000"
@@ -35,6 +35,7 @@ class DatabaseTest(NodeTest):
         self.assertGreater(int(answer.headers["Retry-After"]), 0)
 
 
+@core
 class Outage(DatabaseTest):
     def begin_work(self):
         """Instances in each stage: fetching an image, being built, built, being deleted."""

@@ -6,10 +6,10 @@ import subprocess
 import unittest
 
 from support import stand_ins
-from support.cluster import ROOT, Node, cluster, core, slow, wait_for
+from support.cluster import ROOT, Node, cluster, gate, slow, wait_for
 from database.test_mysql import MySqlBed
 
-pytestmark = core
+pytestmark = gate
 REQUEST = "openssl req -x509 -newkey rsa:2048 -nodes -days 2"
 REFUSED = "FAILED .*(TLS|SSL connection error)"  # in the words of MariaDB's client library, or of Oracle's
 

@@ -5,11 +5,11 @@ import concurrent.futures
 import urllib.parse
 
 from support.client import Answer
-from support.cluster import Node, core, slow, wait_for
+from support.cluster import Node, ci, gate, slow, wait_for
 from support.far_line import FarLine
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 DELAY = 0.01
 BOX = {"name": "box", "cpus": 1, "memory": 32, "disk": [{"size": 1}], "placed_on": "distance-2"}
 
@@ -86,6 +86,7 @@ class Distance(ThreeNodes):
         again = self.team.request("POST", "/instances", BOX, {"Idempotency-Key": "once"})
         self.assertEqual([again.json["uuid"]], [one["uuid"] for one in self.team.call("GET", "/instances")])
 
+    @ci
     def test_a_key_that_the_far_node_still_knows_changes_nothing(self) -> None:
         self.far.client().call("POST", "/auth/namespaces/team/keys", {"key_name": "old", "key": "old"})
         old = self.far.client("team", "old")

@@ -7,12 +7,12 @@ import re
 import threading
 import time
 
-from support.cluster import Node, cluster, core, slow, wait_for
+from support.cluster import Node, ci, cluster, gate, slow, wait_for
 from support.galera import SERVERS, GaleraBed, Load
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 FAILOVER = 15  # maximum seconds without an acknowledged write, on a busy machine
 RETURN = 20    # maximum seconds until all nodes are back on the first server, on a busy machine
 RACES = 6
@@ -172,6 +172,7 @@ class Galera(ThreeNodes):
             "node": self.race("/instances",
                               lambda turn: [box(f"c{turn}", name, first, most) for name in ("ann", "bob")])})
 
+    @ci
     def test_writers_on_two_servers_who_change_one_row_lose_nothing(self):
         """Galera finds some conflicts only at the commit. The node then
         repeats the change unnoticed."""

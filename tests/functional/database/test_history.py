@@ -8,11 +8,11 @@ import unittest
 from collections.abc import Callable
 from typing import Any
 
-from support.cluster import Node, cluster, core
+from support.cluster import Node, cluster, gate
 from support.farm import OPTIONS, Farm, Tenant
 from support.query_log import QueryLog
 
-pytestmark = core
+pytestmark = gate
 JOBS = 480
 TRIES = 3  # The cheapest one counts, because the log includes the node's periodic work.
 

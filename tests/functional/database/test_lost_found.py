@@ -6,10 +6,8 @@ import os
 import subprocess
 
 from support import disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
-
-pytestmark = core
 
 
 class LostFound(ThreeNodes):

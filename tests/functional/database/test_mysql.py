@@ -7,11 +7,12 @@ import time
 import unittest
 
 from support import disk_images
-from support.cluster import ROOT, Node, cluster, slow, wait_for
+from support.cluster import ROOT, Node, cluster, gate, slow, wait_for
 from support.galera import Load
 from support.three_nodes import ThreeNodes
 from support.times import timed
 
+pytestmark = gate
 FROZEN = 45  # seconds
 BACK = 10    # maximum seconds until all nodes write again
 

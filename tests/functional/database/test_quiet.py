@@ -5,12 +5,12 @@ whose row they read late."""
 import time
 
 from support import disk_images
-from support.cluster import LONG, cluster, core, slow, wait_for
+from support.cluster import LONG, cluster, gate, slow, wait_for
 from support.image_server import Slow
 from support.three_nodes import ThreeNodes
 from support.times import check_time, timed
 
-pytestmark = core
+pytestmark = gate
 STATEMENTS = "database_statement_seconds_count"
 PERIOD = 10  # seconds between two reads of the rows by a node
 COUNT = 200 if LONG else 5

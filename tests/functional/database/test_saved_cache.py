@@ -8,11 +8,12 @@ import signal
 from typing import IO
 
 from support import stand_ins
-from support.cluster import cluster, wait_for
+from support.cluster import ci, cluster, gate, wait_for
 from support.dual_stack import ANSWER, CALL
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = gate
 PORT = 21759
 OFFICE, VISITOR = "h1", "h4"
 
@@ -105,6 +106,7 @@ class SavedCache(ThreeNodes):
     def test_what_closes_or_stops_is_saved_within_a_second(self) -> None:
         self.close_and_stop()
 
+    @ci
     def test_after_a_power_cut_it_stays_closed_and_stopped(self) -> None:
         self.close_and_stop()
         self.bed.hosts("crash", self.node.host)

@@ -5,7 +5,9 @@ import subprocess
 import unittest
 
 from support import manual
+from support.cluster import core
 
+pytestmark = core
 STORE = manual.ROOT / "node/store"
 
 

@@ -8,11 +8,11 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, LONG, cluster, core, slow, wait_for
+from support.cluster import BOOT, LONG, ci, cluster, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import check_time, timed, within
 
-pytestmark = core
+pytestmark = gate
 READ = 2.5        # maximum seconds for a read, which must not wait as a write does
 PATIENCE = 5      # maximum seconds that a write waits for the database
 NETBLOCK, ADDRESS = "10.8.0.0/24", "10.8.0.10"
@@ -70,6 +70,7 @@ class Picture(ThreeNodes):
         self.assertIn(made, {one["uuid"] for one in changed.json})
         admin.call("DELETE", f"/networks/{made}")
 
+    @ci
     def test_a_revoked_key_is_refused_by_all_nodes(self):
         admin = self.nodes[0].client()
         admin.call("POST", "/auth/namespaces",

@@ -6,10 +6,10 @@ import random
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import cluster, core, wait_for
+from support.cluster import ci, cluster, gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 
 
 class Blobs(ThreeNodes):
@@ -55,6 +55,7 @@ class Blobs(ThreeNodes):
             for query in (f"?offset={len(whole) + 1}", "?offset=-1", "?offset=x", "?limit="):
                 self.data(client, query, expect=400)
 
+    @ci
     def test_a_checksum_finds_only_blobs_whose_data_has_it(self):
         def found(data, client=self.others[1]):
             return client.call("GET", f"/blob_checksums/sha512/{hashlib.sha512(data).hexdigest()}")
@@ -69,6 +70,7 @@ class Blobs(ThreeNodes):
         self.assertIsNone(self.here.call("GET", f"/blob_checksums/sha512/{'0' * 128}"))
         self.here.refused(400, "GET", "/blob_checksums/sha512/12")
 
+    @ci
     def test_strangers_do_not_see_it(self):
         stranger = self.nodes[1].client("strangers", "secret")
         for path in ("", "/data", "/metadata"):
@@ -118,6 +120,7 @@ class Versions(NodeTest):
     def indexes(self, artifact):
         return [one["index"] for one in self.client.call("GET", f"/artifacts/{artifact}/versions")]
 
+    @ci
     def test_versions_are_listed_limited_and_deleted(self):
         artifact = self.versions("versions", 3)
         path = f"/artifacts/{artifact}/versions"

@@ -8,11 +8,11 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, cluster, core, gate, slow, wait_for
+from support.cluster import BOOT, ci, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 SOON = 15  # seconds, for a busy machine; an idle cluster takes two or three
 
 
@@ -86,6 +86,7 @@ class Copies(ThreeNodes):
     def test_an_upload_is_copied_without_waiting_for_a_periodic_pass(self):
         self.wait_copies(self.upload(b"soon", "soon"), 2)
 
+    @core
     def test_an_upload_is_on_a_second_node_byte_for_byte(self):
         data = random.Random(1).randbytes((5 << 20) + 3)
         blob = self.upload(data, "second")
@@ -105,6 +106,7 @@ class Copies(ThreeNodes):
                  third.tail)
         self.assertEqual({node.name for node in holders}, self.locations(blob, client))
 
+    @ci
     def test_what_a_lost_node_had_is_copied_again(self):
         data = random.Random(2).randbytes(1 << 20)
         blob = self.upload(data, "lost")
@@ -127,6 +129,7 @@ class Copies(ThreeNodes):
         self.wait_well()
         self.assertEqual(3, len(self.wait_copies(blob, 3)))
 
+    @ci
     def test_after_a_node_is_deleted_its_copies_are_made_again(self):
         blob = self.upload(random.Random(3).randbytes(1 << 20), "deleted")
         first = self.nodes[0]
@@ -160,6 +163,7 @@ class Copies(ThreeNodes):
         self.restart(self.nodes[1])
         self.wait_copies(blob, 2, 45)
 
+    @ci
     def test_a_copy_under_way_is_shown_and_a_crash_leaves_no_trace_of_it(self):
         first = self.nodes[0]
         self.bed.run("h1", "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "8mbit",
@@ -282,7 +286,6 @@ class OneCopy(ThreeNodes):
         self.here.delete(uuid)
 
 
-@gate
 class ShortSilence(ThreeNodes):
     prefix, port = "silence", 14780
     options = {"BLOB_COPIES": "1"}

@@ -12,10 +12,8 @@ import time
 from instances.test_restore import MarkedBox
 from model import marks
 from support import damage, disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, slow, wait_for
 from support.sf_program import REFUSED
-
-pytestmark = core
 
 
 class DamageCase(MarkedBox):

@@ -5,10 +5,9 @@ import pathlib
 import random
 
 from support import disk_images
-from support.cluster import Node, cluster, core, wait_for
+from support.cluster import Node, cluster, gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 DATA = 40 << 20
 
 
@@ -66,6 +65,7 @@ class DeletedFiles(ThreeNodes):
         self.assertLessEqual({kept["sha256"], held["sha256"], unknown}, self.files("blobs"))
         self.delete("kept")
 
+    @gate
     def test_placement_counts_deleted_files_as_free_space(self) -> None:
         blob = self.take("large")
         self.delete("large")

@@ -20,6 +20,7 @@ from support.live_disks import CLUSTER, run_io
 from support.sf_program import REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 DEVICES = ("vda", "vdc")
 CLUSTERS = 128  # with data, on each disk
 SNAPSHOTS = "/instances/box/named-snapshots"
@@ -217,6 +218,7 @@ class Differences(RunningBox):
         wait_for(lambda: len(self.client.call("GET", path)["locations"]) == 2, 45, "both nodes have the base")
         return [node.storage / "blobs" / self.client.call("GET", path)["sha256"] for node in self.nodes]
 
+    @core
     def test_a_restore_from_a_damaged_base_leaves_the_guest_running(self) -> None:
         qemu = self.host.qemu(self.uuid)
         for file in self.replicas_of_base():
@@ -234,7 +236,6 @@ class Differences(RunningBox):
                 if not damage.is_good(file):
                     file.unlink(missing_ok=True)
 
-    @gate
     def test_a_restore_waits_for_a_slow_verification(self) -> None:
         files = self.replicas_of_base()
         self.addCleanup(signal.signal, signal.SIGIO, signal.signal(signal.SIGIO, signal.SIG_IGN))
@@ -247,7 +248,6 @@ class Differences(RunningBox):
             threading.Timer(12, leases.close).start()  # By then, sf has got a 406, too.
             self.restore("difference", "--async", "continue")
 
-    @gate
     def test_a_base_is_scrubbed_each_week(self) -> None:
         _, file = self.replicas_of_base()
         self.host.stop()

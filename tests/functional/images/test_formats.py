@@ -6,9 +6,10 @@ import struct
 import subprocess
 import tempfile
 
-from support.cluster import GUESTS, LONG, Node, cluster, core, gate
+from support.cluster import GUESTS, LONG, Node, cluster, gate
 from support.sf_program import SfTest
 
+pytestmark = gate
 CONVERT = "qemu-img convert disk.raw $1 -O"
 RECIPES = {
     "sparse.vmdk": f"{CONVERT} vmdk",
@@ -55,7 +56,6 @@ class Formats(SfTest):
         self.client.delete(uuid)
         return made
 
-    @core
     def test_each_format_has_the_bytes_of_the_guest(self):
         for name in sorted(RECIPES.keys() - {"installer.iso"}):
             with self.subTest(name):
@@ -69,12 +69,10 @@ class Formats(SfTest):
                     self.boot({"base": url})
         self.assertFalse((self.node.storage / "disk.raw").exists())
 
-    @gate
     def test_an_upload_boots(self):
         self.client.upload("ova", self.make("upload.ova", "tar -cf $1 notes stream.vmdk"))
         self.boot({"base": f"sf://upload/{self.client.namespace}/ova"})
 
-    @gate
     def test_an_iso_boots_as_a_cd(self):
         archive = self.make("iso.tar", "tar -cf $1 installer.iso notes")
         made = self.boot({"base": self.offer("x.tar", archive), "type": "disk"}, {"size": 1})
@@ -104,7 +102,6 @@ class Formats(SfTest):
         yield "windows.zip", deflate64, "Windows' Deflate64"
         yield "many.tar", self.make("many.tar", "yes notes | head -1001 | tar -cf $1 -T -"), "more than 1000 entries"
 
-    @gate
     def test_a_bad_file_is_refused_with_its_cause(self):
         cached = set(self.node.storage.glob("images/*.qcow2"))
         for name, data, cause in self.bad_files():
@@ -116,7 +113,6 @@ class Formats(SfTest):
                 self.assertFalse(self.node.folder(uuid).exists())
         self.assertEqual(cached, set(self.node.storage.glob("images/*.qcow2")))
 
-    @gate
     def test_short_names_from_a_copy_that_was_saved_on_windows(self):
         self.node = Node(self.bed, "h3", name="names", port=17500, storage="/srv/names", TEMPLATE_PATH="/srv/own")
         cluster().nodes.append(self.node)

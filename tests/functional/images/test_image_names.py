@@ -8,10 +8,8 @@ import subprocess
 import tempfile
 
 from support import disk_images
-from support.cluster import SF, Node, cluster, core, wait_for
+from support.cluster import SF, Node, cluster, core, gate, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
-
-pytestmark = core
 
 
 class ImageNames(SfTest):
@@ -44,6 +42,7 @@ class ImageNames(SfTest):
         self.client.delete(made["uuid"])
         return made["disks"][0]["blob_uuid"]
 
+    @core
     def test_a_name_means_what_the_list_says_in_the_order_of_the_manual(self):
         name, own = f"2-{self.client.namespace}", self.client.namespace
         self.addCleanup(self.admin.call, "DELETE", f"/label/{name}")
@@ -130,6 +129,7 @@ class ImageNames(SfTest):
                 self.upload(victim, name)
                 self.assertEqual(victim.namespace, victim.call("GET", f"/artifacts/{name}")["namespace"])
 
+    @gate
     def test_the_newer_short_names_leave_a_stored_image_its_name(self):
         for name in ("ubuntu:26.04", "alma:10", "Rocky:10"):
             self.assertEqual("short_name", self.listed()[name.lower()]["kind"])
@@ -137,6 +137,7 @@ class ImageNames(SfTest):
             image = self.listed()[name]
             self.assertEqual(("label", image["blob_uuid"]), (image["kind"], self.blob_of_disk(name)))
 
+    @gate
     def test_instances_and_groups_keep_what_the_name_of_a_fallback_meant(self):
         self.node = Node(self.bed, "h3", name="fallback", port=19800, storage="/srv/fallback", TEMPLATE_PATH="/srv/new")
         cluster().nodes.append(self.node)
@@ -170,6 +171,7 @@ class ImageNames(SfTest):
         self.run_sf("image", "rm", "new:1").check_returncode()
         self.assertEqual(own, rebuild("own"))
 
+    @core
     def test_add_list_show_download_and_their_refusals(self):
         url = self.offer("disk.qcow2", pathlib.Path(self.file()).read_bytes())
         self.sf("image", "add", "mine", self.file())
@@ -200,6 +202,7 @@ class ImageNames(SfTest):
         self.assertIn("similar names: debian:12, debian:13\n", self.fails(
             REFUSED, "instance", "create", "box", "debian:11", "-I", ""))
 
+    @core
     def test_a_disk_or_an_unnamed_snapshot_becomes_an_image(self):
         box = self.client.create("box", self.empty, disk=[{"size": 1}, {"size": 2}])["uuid"]
         self.client.wait(box, "created")
@@ -215,6 +218,7 @@ class ImageNames(SfTest):
         self.assertEqual(oldest, self.listed()["kept"]["blob_uuid"])
         self.fails(NOT_FOUND, "image", "add", "stolen", f"sf://blob/{oldest}", client=self.new_namespace())
 
+    @core
     def test_fetch_gets_the_newest_file_of_a_url(self):
         for _ in range(2):
             content = pathlib.Path(self.file()).read_bytes()
@@ -223,6 +227,7 @@ class ImageNames(SfTest):
             self.assertEqual(content, self.client.request("GET", f"/blobs/{self.listed()[url]['blob_uuid']}/data").data)
         self.assertIn("is not a disk image", self.fails(REFUSED, "image", "fetch", self.offer("text", b"<html>")))
 
+    @gate
     def test_the_number_of_kept_versions_is_shown_and_set(self):
         def add():
             return json.loads(self.sf("--json", "image", "add", "mine", self.file()))["blob_uuid"]
@@ -255,6 +260,7 @@ class ImageNames(SfTest):
         self.assertIn("use sf image delete", self.fails(REFUSED, "image", "delete-version", "mine", "1"))
         self.assertEqual(first, self.blob_of_disk("mine"))
 
+    @gate
     def test_uefi_variables_get_a_name_although_they_are_no_disk(self):
         variables = self.here / "vars.fd"
         for short in (b"", b"x" * 4095):
@@ -298,6 +304,7 @@ class ImageNames(SfTest):
         self.assertEqual((0, f"sf: warning: base now refers to {full_name}\n"), (done.returncode, done.stderr))
         self.assertEqual(full_name, self.listed()["base"]["url"])
 
+    @gate
     def test_a_file_is_uploaded_once(self):
         self.file("my disk.qcow2")
         for name in ("one", "two"):

@@ -7,7 +7,7 @@ import uuid
 
 from support import disk_images
 from support.client import Client
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, gate, wait_for
 from support.image_server import Held, ImageServer, Status
 from support.sf_program import SfCommands
 from support.three_nodes import ThreeNodes
@@ -78,6 +78,7 @@ class ImageReach(SfCommands, ThreeNodes):
         artifacts = self.tenant.call("GET", "/artifacts")
         self.assertEqual([], [one for one in artifacts if one["index"] and not one["shared"]])
 
+    @gate
     def test_a_new_namespace_copies_the_list_of_the_cluster(self) -> None:
         def reach_of(client: Client) -> list[str] | None:
             return client.call("GET", f"/auth/namespaces/{client.namespace}")["reach"]
@@ -104,6 +105,7 @@ class ImageReach(SfCommands, ThreeNodes):
         for one in (url, by_name, redirect):
             self.assert_works(self.cache(self.tenant, one))
 
+    @gate
     def test_public_images_and_those_of_the_operator_need_no_reach(self) -> None:
         self.set_reach("none")
         url = self.private.offer(self.path, self.image)
@@ -184,6 +186,7 @@ class ImageReach(SfCommands, ThreeNodes):
         self.assert_works(self.cache(self.tenant, public))
         self.assert_works(self.cache(self.client, private))
 
+    @gate
     def test_the_status_names_what_an_older_release_has_left(self) -> None:
         other = self.invite()
         url = self.private.offer(self.path, self.image)

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 from model import marks
-from support.cluster import SF, core, wait_for
+from support.cluster import SF, gate, wait_for
 from support.held import libvirt_held
 from support.sf_program import SfTest
 
@@ -28,7 +28,6 @@ class Saves(SfTest):
             return None
         return marks.mark_in(self.client.request("GET", f"/blobs/{image.json['blob_uuid']}/data").data)
 
-    @core
     def test_an_interrupted_save_gives_its_image_and_leaves_no_snapshot(self) -> None:
         uuid, mark = self.stopped_box("box")
         self.sf("instance", "snapshot", "box", "before")
@@ -64,6 +63,7 @@ class Saves(SfTest):
         self.warns(f"version 1 of sf://label/{self.client.namespace}/single is deleted",
                    "image", "save", "single", "often")
 
+    @gate
     def test_an_administrator_saves_into_the_namespace_that_she_acts_in(self) -> None:
         _, mark = self.stopped_box("theirs")
         self.sf("image", "save", "gift", "theirs", "--namespace", self.client.namespace, client=self.admin)

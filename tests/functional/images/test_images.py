@@ -8,8 +8,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import core, slow, wait_for
+from support.cluster import core, gate, slow, wait_for
 from support.image_server import Half, Held, Lie, Stall, Status, Whole
+
+pytestmark = gate
 
 
 @core
@@ -172,6 +174,7 @@ class Targets(NodeTest):
         self.client.delete(uuid)
         return message
 
+    @core
     def test_what_only_the_node_reaches_is_not_asked(self):
         redirects = {to: self.offer(f"to/{i}", Status(302, Location=to)) for i, to in enumerate(
             ("http://127.0.0.1:13000/", "http://169.254.169.254/latest", f"{self.node.url}/metrics"))}
@@ -219,6 +222,7 @@ class Targets(NodeTest):
 
 
 class Formats(NodeTest):
+    @core
     def test_compressed_raw_and_qcow2_images_all_work(self):
         packed = disk_images.compressed(disk_images.raw(b"packed"))
         packed["qcow2.gz"] = disk_images.compressed(disk_images.qcow2("2M"))["gz"]
@@ -331,7 +335,9 @@ class Progress(NodeTest):
         return progress if 0 < progress["bytes"] < size else None
 
 
+@core
 class Artifacts(NodeTest):
+    @gate
     def test_an_artifact_is_found_by_its_url_deleted_and_fetched_anew(self):
         url = self.offer("image", disk_images.raw(b"artifact"))
         uuid = self.client.call("POST", "/artifacts", {"url": url})["uuid"]

@@ -12,6 +12,7 @@ from support.cluster import GUESTS, gate
 from support.manual import examples
 from support.sf_program import SfTest
 
+pytestmark = gate
 MB = 1 << 20
 
 
@@ -110,7 +111,6 @@ class Import(SfTest):
         self.assertFalse(self.has_uefi(made))
         self.client.delete(made["uuid"])
 
-    @gate
     def test_the_recipe_of_the_manual_boots_a_uefi_guest_with_its_addresses(self):
         self.partitioned(size=64 * MB)
         # The firmware's shell starts the kernel of the tiny guest.

@@ -7,11 +7,11 @@ import random
 import re
 
 from support import disk_images
-from support.cluster import cluster, core, wait_for
+from support.cluster import ci, cluster, gate, wait_for
 from support.image_server import Slow
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 
 
 class Images(ThreeNodes):
@@ -64,6 +64,7 @@ class Images(ThreeNodes):
         said = [e["message"] for e in self.here.events(self.artifact(url)["uuid"], "artifacts")]
         self.assertEqual(2, len([m for m in said if m.startswith("image copied from node")]), said)
 
+    @ci
     def test_a_file_that_was_damaged_is_refused_and_the_source_is_asked(self):
         url = self.images.offer("/peers/damaged", disk_images.raw(b"damaged"))
         self.fetch(self.nodes[0], url)
@@ -104,6 +105,7 @@ class Images(ThreeNodes):
         self.fetch(self.nodes[1], url)
         self.assertEqual([200], self.images.statuses("/peers/gone"))
 
+    @ci
     def test_a_pinned_image_is_found_only_for_a_url_that_has_delivered_it(self):
         data = disk_images.raw(b"pinned")
         first = self.images.offer("/peers/first", data)

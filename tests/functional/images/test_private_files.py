@@ -7,10 +7,8 @@ import uuid
 from support import disk_images
 from support.case import NodeTest
 from support.client import Client
-from support.cluster import ROOT, core, wait_for
+from support.cluster import ROOT, wait_for
 from support.sf_program import SfCommands
-
-pytestmark = core
 
 
 class PrivateFiles(SfCommands, NodeTest):

@@ -10,11 +10,12 @@ import time
 
 from support import disk_images, schedules
 from support.client import SSH_KEY, Client
-from support.cluster import cluster, core, gate, slow, wait_for
+from support.cluster import ci, cluster, core, gate, slow, wait_for
 from support.live_disks import run_io
 from support.sf_program import REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 HOUR = 3600
 
 
@@ -84,7 +85,6 @@ class ScheduledSnapshots(WithSchedule):
     def problems(self, client: Client | None = None) -> str:
         return str((client or self.client).call("GET", "/status")["problems"])
 
-    @gate
     def test_only_scheduled_ones_are_displaced_and_an_outage_is_made_up_once(self) -> None:
         first, = self.names()
         self.assertRegex(first, r"^nightly-\d{8}-\d{6}$")
@@ -116,7 +116,6 @@ class ScheduledSnapshots(WithSchedule):
         self.warns("no agent", "instance", "create", "copy", "--snapshot", f"db/{with_data}", "-I", SSH_KEY)
         self.assertEqual((2, None), (self.schedule()["keep"], self.schedule("copy")))
 
-    @gate
     def test_an_instance_that_stays_off_needs_only_one_more(self) -> None:
         self.client.call("POST", "/instances/db/poweroff")
         self.pass_hours()
@@ -124,6 +123,7 @@ class ScheduledSnapshots(WithSchedule):
         self.pass_hours()
         self.assertEqual((2, names), (len(names), self.names()))
 
+    @ci
     def test_a_guest_that_is_off_before_its_stop_is_answered_has_not_run_since_a_snapshot(self) -> None:
         self.node.virsh("destroy", self.node.domain(self.client.show("db")["uuid"]))
         self.client.call("POST", "/instances/db/poweroffsoft")
@@ -161,7 +161,6 @@ class ScheduledSnapshots(WithSchedule):
         self.assertEqual((1, None), (len(self.names()), self.schedule()["error"]))
         self.assertNotIn("late", self.problems())
 
-    @gate
     def test_a_second_failure_in_a_row_is_a_problem_and_displaces_none(self) -> None:
         def fail() -> None:
             def failures() -> int:
@@ -230,7 +229,6 @@ class ScheduledSnapshots(WithSchedule):
         self.assertIn("offset from UTC", refused.text)
         self.assertIsNone(set_at("--every", "7d", "--at", "any")[0])
 
-    @gate
     def test_a_plan_of_a_clock_that_was_ahead_is_corrected_without_a_snapshot(self) -> None:
         names = self.names()
         before = self.schedule()["next_at"]
@@ -286,6 +284,7 @@ class ScheduledSnapshots(WithSchedule):
         self.assertIn("quota exceeded", self.fails(REFUSED, "instance", "snapshot", "db", "by-hand"))
 
 
+@ci
 class OnTwoNodes(WithSchedule):
     prefix, port = "replicated", 15955
     hosts = ("h1", "h2")

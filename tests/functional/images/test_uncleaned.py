@@ -5,7 +5,7 @@ import json
 import shlex
 
 from support.case import user_data
-from support.cluster import core, gate
+from support.cluster import gate
 from support.run_case import RunTest
 from support.sf_program import REFUSED
 
@@ -43,7 +43,6 @@ class Uncleaned(RunTest):
         self.assertNotIn(name, self.sf("image", "list", client=self.pupil).split())
         return said
 
-    @core
     def test_user_data_and_a_password_prevent_sharing_and_so_does_a_disk_that_had_them(self):
         self.create("plain")
         self.save("open", "plain")

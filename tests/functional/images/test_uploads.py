@@ -7,10 +7,10 @@ import socket
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, core, slow
+from support.cluster import BOOT, ci, gate, slow
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 PIECE = 1 << 20
 LIMIT = 40 << 20  # The tiny guest must fit.
 
@@ -179,6 +179,7 @@ class Uploads(ThreeNodes):
     def no_uuid(self):
         return "00000000-0000-4000-8000-000000000000"
 
+    @ci
     def test_strangers_see_none_of_it(self):
         upload = self.begin()
         self.add(self.here, upload, b"secret")
@@ -248,6 +249,7 @@ class Uploads(ThreeNodes):
         self.here.refused(404, "POST", "/instances", {
             "name": "late", "cpus": 1, "memory": 64, "disk": [{"base": bases[2]}]})
 
+    @ci
     def test_what_is_no_disk_or_refers_to_others_makes_no_instance(self):
         hostile = {
             "backing": (disk_images.backing_file("/etc/passwd"), "backing file"),
@@ -265,6 +267,7 @@ class Uploads(ThreeNodes):
                     self.assertNotIn("root:", view["error_message"])
                 self.here.delete(uuid)
 
+    @ci
     def test_a_crash_leaves_no_half_blob_and_an_upload_that_goes_on(self):
         data = random.Random(6).randbytes(2 * PIECE)
         node, before = self.nodes[0], self.files()

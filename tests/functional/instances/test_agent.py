@@ -14,8 +14,10 @@ import time
 from instances.test_first_instance import type_at
 from support import disk_images
 from support.case import guest
-from support.cluster import SF, cluster, core, slow, wait_for
+from support.cluster import SF, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Agent(ThreeNodes):
@@ -96,6 +98,7 @@ class Agent(ThreeNodes):
         time.sleep(4)
         self.assertEqual(version, self.here.show(self.uuid)["version"], "written while nothing changed")
 
+    @core
     def test_only_root_and_qemu_reach_the_channel(self):
         info = os.stat(self.nodes[0].folder(self.uuid) / "sf-agent.sock")
         self.assertTrue(stat.S_ISSOCK(info.st_mode))
@@ -271,6 +274,7 @@ class Agent(ThreeNodes):
 
     # ---- access rights ---------------------------------------------------------------------------
 
+    @core
     def test_to_strangers_none_of_it_is_there(self):
         operation = self.ask("execute", command_line="true")
         self.ended(operation)

@@ -8,10 +8,10 @@ import signal
 import uuid
 
 from support import disk_images
-from support.cluster import cluster, core, wait_for
+from support.cluster import ci, cluster, core, gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 BOX = {"name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 FRONT = {"name": "front", "netblock": "10.47.0.0/24"}
 
@@ -60,6 +60,7 @@ class Changes(ThreeNodes):
         self.client.call("POST", "/label/ci", {"blob_uuid": blob})
         return blob
 
+    @core
     def test_a_name_and_an_image_are_enough_also_at_the_same_time(self):
         short = {"name": "box", "image": self.image}
         self.assertIn("node", self.client.call("POST", "/instances", {**short, "dry_run": True}))
@@ -104,6 +105,7 @@ class Changes(ThreeNodes):
         self.assertEqual((409, "must_replace", "instance.agent"), self.refusal(
             self.put({"name": "web", "instance": {**member, "agent": False}}, "/groups/web")))
 
+    @core
     def test_a_dry_run_finds_what_the_real_call_finds(self):
         self.client.call("POST", "/networks", FRONT)
         fixed = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.0.9"}], "ports": [{"port": 80}]}
@@ -136,6 +138,7 @@ class Changes(ThreeNodes):
                 field = "instance." * ("instance" in request) + "network[0].network_uuid"
                 self.assertEqual((404, "not_found", field), self.refusal(self.client.request(method, path, request)))
 
+    @core
     def test_changes_in_place_and_a_replacement_keep_addresses_and_restrictions(self):
         for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
             self.client.call("POST", "/networks", network)
@@ -161,6 +164,7 @@ class Changes(ThreeNodes):
         self.assertEqual([22], moved["interfaces"][1]["open_ports"])
         self.assertEqual([], self.client.call("GET", "/networks/front/interfaces"))
 
+    @ci
     def test_a_restriction_moves_with_the_float_to_an_interface_that_had_none(self):
         for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
             self.client.call("POST", "/networks", network)
@@ -186,6 +190,7 @@ class Changes(ThreeNodes):
         change = self.put({**BOX, "memory": 65, "replace": True}).json
         self.assertEqual(node, self.client.wait(change["uuid"], "created")["node"])
 
+    @ci
     def test_an_answer_that_is_sent_back_does_not_cost_the_disks(self):
         self.client.call("POST", "/networks", FRONT)
         shown = {**self.create({**BOX, "network": [{"network_uuid": "front"}]}), "replace": True}
@@ -198,6 +203,7 @@ class Changes(ThreeNodes):
         request = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.5"}]}
         self.assertIn("10.47.5 is not an IPv4 address", self.client.refused(400, "POST", "/instances", request))
 
+    @ci
     def test_on_another_node_the_successor_waits_for_the_old_guest(self):
         here, there = self.nodes
         old = self.create({**BOX, "placed_on": there.name})
@@ -215,6 +221,7 @@ class Changes(ThreeNodes):
         wait_for(lambda: not there.folder(old["uuid"]).exists(), 30, "the old disks have left")
         self.assertIn(old["uuid"], there.kept())
 
+    @ci
     def test_the_old_disks_go_to_lost_found_if_the_successor_fails(self):
         node = self.nodes[0]
         old = self.create({**BOX, "placed_on": node.name})
@@ -227,6 +234,7 @@ class Changes(ThreeNodes):
         wait_for(lambda: old["uuid"] in (listed := node.tool("lost-found", "--json").stdout) and "successor" in listed,
                  30, "the old disks are in lost-found", lambda: node.tool("lost-found", "--json").stdout)
 
+    @ci
     def test_a_replacement_without_space_for_both_needs_purge(self):
         node = self.nodes[0]
         limit = self.admin.call("GET", f"/nodes/{node.name}")["limit"]["disk_gb"]
@@ -254,6 +262,7 @@ class Changes(ThreeNodes):
         request["instance"]["cpus"] = 2
         self.assertEqual((409, "must_replace", "instance.cpus"), self.refusal(self.put(request, "/groups/web")))
 
+    @ci
     def test_steps_are_tried_together_and_only_on_the_callers_objects(self):
         old = self.create(BOX)
         self.admin.call("PUT", f"/auth/namespaces/{self.namespace}/limits", {"instances": 1})
@@ -269,6 +278,7 @@ class Changes(ThreeNodes):
         self.nodes[0].client("stranger", "secret").refused(404, "POST", "/dry-run", {"steps": steps[2:]})
         self.assertEqual(([old], []), (self.client.call("GET", "/instances"), self.client.call("GET", "/networks")))
 
+    @ci
     def test_whoever_asks_for_a_dry_run_never_gets_the_real_call(self):
         box = self.create(BOX)
         for method, path, body in (("POST", "/instances/box/rebuild?dry_run=true", {}),

@@ -2,8 +2,10 @@
 """The disks of an instance with a CD have the names that its guest gives them."""
 
 from support.case import guest, user_data
-from support.cluster import BOOT
+from support.cluster import BOOT, gate
 from support.sf_program import SfTest
+
+pytestmark = gate
 
 
 class WithCd(SfTest):

@@ -7,12 +7,12 @@ import os
 import re
 import subprocess
 
-from support.cluster import ROOT, SF, cluster, core, wait_for
+from support.cluster import ROOT, SF, cluster, core, gate, wait_for
 from support import disk_images
 from support.pci import CARD, SOUND, MadeUpPci
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 BRIDGE = "0000:00:01.0"
 DRIVER = "test+unix:///default"
 
@@ -90,6 +90,7 @@ class DevicesInAMadeUpSysfs(ThreeNodes):
         return subprocess.Popen([SF, *words], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, text=True)
 
+    @core
     def test_of_sixteen_creates_one_gets_the_device_and_it_is_free_after_a_delete(self):
         self.reboot_with(bus01={})
         clients = [self.nodes[number % 2].client("team", self.here.key) for number in range(16)]

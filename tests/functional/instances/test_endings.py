@@ -6,11 +6,10 @@ import pathlib
 
 from model import marks
 from support import disk_images
-from support.cluster import cluster, core, wait_for
+from support.cluster import cluster, wait_for
 from support.held import libvirt_held
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 MARK = b"m" * marks.LENGTH
 # This boot sector waits for a key (int 16h), writes a sector of the next cylinder (int 13h), and repeats that.
 WRITER = bytes.fromhex("31c9 31c0 cd16 b80103 fec5 b101 ba8000 bb007c cd13 ebeb")

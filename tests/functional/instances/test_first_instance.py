@@ -10,11 +10,12 @@ import socket
 from support import disk_images
 from support.case import NodeTest, guest, user_data
 from support.client import DEADLINE, SSH_KEY
-from support.cluster import BOOT, core, slow, wait_for
+from support.cluster import BOOT, core, gate, slow, wait_for
 from support.image_server import Held
 
+pytestmark = gate
 
-@core
+
 class FirstInstance(NodeTest):
     """One instance that uses many features, and the checks of each."""
 
@@ -45,13 +46,16 @@ class FirstInstance(NodeTest):
         self.assertEqual("initial", self.made["state"])
         self.assertEqual("web-1", self.made["name"])
 
+    @core
     def test_the_guest_got_its_host_name_from_the_config_drive(self):
         self.assertRegex(self.text, r"TINY CONFIGDRIVE=ok dev=/dev/vdb files=\S*meta_data.json")
         self.assertRegex(self.text, r"TINY BOOTED hostname=web-1 ")
 
+    @core
     def test_the_guest_got_its_uuid_and_ssh_key(self):
         self.assertIn(f"uuid={self.uuid} key=somebody@somewhere", self.text)
 
+    @core
     def test_the_user_data_ran(self):
         self.assertIn("TINY USERDATA vda ", self.text)
 
@@ -75,6 +79,7 @@ class FirstInstance(NodeTest):
         self.assertIsNone(disks[1]["blob_uuid"])
         self.assertTrue(disks[2]["blob_uuid"])
 
+    @core
     def test_metadata_is_kept_changed_and_removed(self):
         path = f"/instances/{self.uuid}/metadata"
         self.assertEqual({"colour": "green", "tags": ["a", "b"]}, self.client.call("GET", path))
@@ -129,6 +134,7 @@ class FirstInstance(NodeTest):
             self.client.refused(400, "GET", f"/instances/{self.uuid}/consoledata",
                                 {"length": wrong})
 
+    @core
     def test_the_console_port_is_the_guests_serial_console(self):
         port = self.client.show(self.uuid)["console_port"]
         self.assertEqual(
@@ -233,7 +239,6 @@ class GuestPower(NodeTest):
         self.wait_power(uuid, "off")
 
 
-@core
 class Power(NodeTest):
     def setUp(self):
         self.uuid = self.client.create("box", self.empty)["uuid"]
@@ -244,6 +249,7 @@ class Power(NodeTest):
         self.assertIsNone(self.client.call("POST", f"/instances/{self.uuid}/{call}"))
         self.assertEqual(state, self.client.show(self.uuid)["power_state"])
 
+    @core
     def test_power_calls_do_what_they_say_and_may_be_repeated(self):
         self.power("pause", "paused")
         self.power("pause", "paused")

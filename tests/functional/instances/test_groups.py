@@ -13,6 +13,8 @@ from support.cluster import BOOT, alone, cluster, core, gate, slow, wait_for
 from support.group_nodes import GroupNodes
 from support.sf_program import SfTest
 
+pytestmark = gate
+
 
 class Groups(GroupNodes, SfTest):
     """The third node is the one that is lost."""
@@ -63,7 +65,6 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual(self.nics(before), self.nics(after))
         self.assertEqual(before["web-1"]["uuid"], after["web-1"]["uuid"])
 
-    @gate
     def test_members_of_a_lost_node_are_made_elsewhere_and_nothing_runs_twice(self):
         lost = self.nodes[2]
         self.keep_role_from(lost)
@@ -126,7 +127,6 @@ class Groups(GroupNodes, SfTest):
 
     # ---- changed ---------------------------------------------------------------------------------
 
-    @gate
     def test_a_change_is_made_one_by_one_and_a_bad_image_costs_no_member(self):
         self.create()
         self.wait_complete()
@@ -183,7 +183,6 @@ class Groups(GroupNodes, SfTest):
         self.assertGreater(len(answers), 10)
         self.assertEqual([], [one for one in answers if "hostname=www-" not in one])
 
-    @gate
     def test_a_published_port_is_the_health_check_and_open_connections_have_their_time(self):
         self.replace_under_open_connections(pause=0)
 
@@ -211,7 +210,6 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual(("tcp/80", False, 1), (group["ready"], group["complete"], group["members_serving"]))
         self.assertEqual("created", self.client.show(old["www-2"]["uuid"])["state"])
 
-    @gate
     def test_a_drained_node_is_left_if_there_is_room_elsewhere(self):
         self.create(keep=2)
         self.wait_complete()
@@ -272,7 +270,6 @@ class Groups(GroupNodes, SfTest):
 
     # ---- as people use it ------------------------------------------------------------------------
 
-    @gate
     def test_sf_group(self):
         self.client.call("POST", "/networks", {"name": "open", "netblock": "10.15.0.0/24", "provide_nat": True})
 
@@ -297,7 +294,6 @@ class Groups(GroupNodes, SfTest):
         sf("delete", "web")
         self.assertEqual(["ci-7"], [one["name"] for one in self.node.client().call("GET", "/instances")])
 
-    @gate
     def test_what_cannot_be_a_group_is_refused(self):
         member = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
         for status, text, fields in (

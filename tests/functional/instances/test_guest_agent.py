@@ -17,9 +17,9 @@ import threading
 import unittest
 
 from support.client import DEADLINE
-from support.cluster import BUILD, ROOT, core, wait_for
+from support.cluster import BUILD, ROOT, core, gate, wait_for
 
-pytestmark = core
+pytestmark = gate
 KEY = "ssh-ed25519 AAAAdrive me@laptop"
 REFUSAL = f'no-port-forwarding,command="echo Log in as somebody else" {KEY}'
 
@@ -108,6 +108,7 @@ class Commands:
         self.begin_command(line, **options)
         return self.end_of_command()
 
+    @core
     def test_run_passes_any_bytes_and_cuts_long_output(self):
         self.start()
         data = os.urandom(65536)

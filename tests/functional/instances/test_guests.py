@@ -11,9 +11,10 @@ from xml.etree import ElementTree
 
 from support import disk_images, stand_ins
 from support.case import guest, user_data
-from support.cluster import BOOT, alone, cluster, core, gate, slow, wait_for
+from support.cluster import BOOT, alone, ci, cluster, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 FLOWS, MBIT, IOPS = 50, 40, 5000
 
 FLOOD = """
@@ -94,7 +95,6 @@ class Guests(ThreeNodes):
                 self.assertIn(f"bound to {nic['ipv4']}", said)
                 self.assertEqual(2, capture.communicate()[0].count("udp sum ok"))
 
-    @core
     def test_a_guest_at_its_cap_leaves_room_for_its_neighbour(self):
         self.run_in("far", 'python3 -c "$1" $2 200', FLOOD, self.infra)
 
@@ -115,6 +115,7 @@ class Guests(ThreeNodes):
         wait_for(lambda: "1 received" in self.run_in("far", f"ping -c 1 -W 1 {self.infra} || true"), 60,
                  "its flows have ended")
 
+    @ci
     def test_the_mesh_port_accepts_only_nodes(self):
         host, address = self.other.host, self.bed.address(self.other.host)
         self.bed.run(host, "sh", "-ec", "ip link add theirs type vxlan id 77 dstport 4789; ip link set theirs up")
@@ -159,7 +160,6 @@ class Guests(ThreeNodes):
                 self.assertAlmostEqual(MBIT * 0.85, result["end"]["sum_received"]["bits_per_second"] / 1e6,
                                        delta=MBIT * 0.25)
 
-    @gate
     def test_a_real_guest_gives_memory_back_and_is_told_why_it_was_killed(self):
         image = cluster().images.offer("/guests/tiny", disk_images.with_compressed_clusters(guest("tiny")))
         uuid = self.client.create("real", image, memory=512, placed_on=self.other.name,

@@ -12,11 +12,12 @@ import tempfile
 from unittest import TestCase, mock
 
 from support.client import DEADLINE
-from support.cluster import LONG, SF, Node, cluster, slow, wait_for
+from support.cluster import LONG, SF, Node, cluster, gate, slow, wait_for
 from support.farm import OPTIONS, TENANT, Tenant
 from support.run_case import FAILED
 from support.sf_program import NOT_READY, REFUSED, USAGE, SfCommands
 
+pytestmark = gate
 LIMIT = 64 << 10
 
 

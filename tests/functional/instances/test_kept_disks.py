@@ -11,8 +11,6 @@ from model import marks
 from support.cluster import core, gate, slow, wait_for
 from support.held import libvirt_held
 
-pytestmark = core
-
 
 class KeptCase(test_restore.MarkedBox):
     def kept(self, **query: object) -> list[dict]:
@@ -37,6 +35,7 @@ class KeptCase(test_restore.MarkedBox):
 class KeptDisks(KeptCase):
     prefix, port = "keeps", 23610
 
+    @core
     def test_a_deletion_is_undone_with_its_addresses_and_ports_and_copies_nothing(self) -> None:
         self.delete(purge=True)
         self.client.call("POST", "/networks", {"name": "front", "netblock": "10.61.0.0/24"})
@@ -70,6 +69,7 @@ class KeptDisks(KeptCase):
         self.assertIn("is missing an interface", self.client.request("POST", "/instances/box/undo").warning)
         self.assertEqual(written, self.read())
 
+    @core
     def test_each_replacement_keeps_its_disks_and_an_older_one_is_restored_or_cloned(self) -> None:
         self.snapshot()
         written = {}

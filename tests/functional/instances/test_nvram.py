@@ -5,11 +5,10 @@ guests can begin with a copy."""
 import pathlib
 
 from support import disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, gate, slow, wait_for
 from support.image_server import Held
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 BLOCK = 4096
 # The variables that belong to this host's firmware, so that the firmware can start with them.
 VARIABLES = pathlib.Path("/usr/share/OVMF/OVMF_VARS_4M.fd")
@@ -108,6 +107,7 @@ class Nvram(ThreeNodes):
         self.here.wait(uuid, "created")
         return uuid
 
+    @gate
     def test_what_is_none_is_refused(self):
         def refused(status, template, client=self.here, **fields):
             return client.refused(status, "POST", "/instances", {

@@ -2,13 +2,13 @@
 """The placement of instances on three nodes: the choice, and the reasons that users can see."""
 
 from support import disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, core, gate, slow, wait_for
 from support.image_server import Stall
 from support.openapi import EVENTS_OF_CHANGES
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 # Each host has two cores. With these ratios, there is room for 20 virtual CPUs in all.
 RATIOS = {"1": "3.5", "2": "3.5", "3": "3"}
 
@@ -71,6 +71,7 @@ class Placement(ThreeNodes):
         self.assertEqual(instance["node"], extra["ranked"][0]["node"])
         self.assertEqual(([], []), (extra["left_out"], extra["passed_over"]))
 
+    @core
     def test_a_node_that_is_gone_is_left_out_and_507_says_what_each_lacks(self):
         self.nodes[2].kill()
         gone = self.nodes[2].name
@@ -126,6 +127,7 @@ class Placement(ThreeNodes):
             made = self.client.create(f"back-{number}", self.never, placed_on=chosen.name)
             self.assertEqual(chosen.name, made["node"])
 
+    @core
     def test_a_dry_run_answers_the_ranking_and_creates_nothing(self):
         network = self.client.call("POST", "/networks", {
             "name": "dry", "netblock": "10.9.0.0/24", "provide_dhcp": False, "provide_nat": False})
@@ -164,6 +166,7 @@ class Placement(ThreeNodes):
         return plan if [holder.name] == [one["node"] for one in plan["ranked"]
                                          if one["images_cached"]] else None
 
+    @core
     def test_instances_go_where_their_affinity_is_and_not_where_it_is_not(self):
         other = self.nodes[2].name
         self.client.create("db", self.never, placed_on=other, metadata={"tags": ["db"]})

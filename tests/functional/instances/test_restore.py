@@ -12,7 +12,7 @@ import time
 
 from model import marks
 from support import disk_images
-from support.cluster import cluster, core, slow, wait_for
+from support.cluster import cluster, core, gate, slow, wait_for
 from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
@@ -118,6 +118,7 @@ class MarkedBox(SfCommands, ThreeNodes):
 class Returns(MarkedBox):
     prefix, port = "returns", 22700
 
+    @gate
     def test_ten_returns_leave_sizes_and_quota_as_they_were(self):
         written, sizes = self.snapshot(), self.sizes()
         used = self.client.call("GET", "/auth/namespaces/team")["used"]

@@ -4,11 +4,11 @@
 import json
 
 from instances import test_kept_disks
-from support.cluster import core, gate, wait_for
+from support.cluster import ci, core, gate, wait_for
 from support.held import libvirt_held
 from support.sf_program import REFUSED, USAGE
 
-pytestmark = core
+pytestmark = gate
 
 
 class SetCase(test_kept_disks.KeptCase):
@@ -32,9 +32,11 @@ class SetCase(test_kept_disks.KeptCase):
         return wait_for(ended, 60, "the restart has ended", lambda: self.client.history("box"))
 
 
+@ci
 class Sets(SetCase):
     prefix, port = "sets", 23710
 
+    @core
     def test_a_resize_keeps_the_files_and_the_old_uuid_finds_it(self) -> None:
         written, old = self.write(), self.first["uuid"]
         inode = (self.node.folder(old) / "disk0.qcow2").stat().st_ino
@@ -58,17 +60,20 @@ class Sets(SetCase):
         stranger.refused(404, "POST", f"/instances/{old}/set", {"cpus": 1})
         self.client.refused(409, "POST", "/instances/crate/undo")
 
+    @gate
     def test_a_read_waits_for_the_end_of_a_move(self) -> None:
         self.write()
         self.ask(placed_on=self.other.name)
         box = self.client.call("GET", f"/instances/{self.first['uuid']}?wait=100")
         self.assertEqual(("created", self.other.name, None), (box["state"], box["node"], box.get("restart")))
 
+    @gate
     def test_a_guest_without_a_system_need_not_shut_down(self) -> None:
         status, shown = self.typed("instance", "set", "box", "--cpus", "2", "--yes")
         self.assertEqual((0, False), (status, "Continue?" in shown), shown)
         self.assertEqual((2, "on"), tuple(map(self.client.show("box").get, ("cpus", "power_state"))))
 
+    @core
     def test_a_move_takes_the_disks_and_their_image_along(self) -> None:
         written = self.write()
         box = self.set("-p", self.other.name, "--disk-size", "vdc=2G")
@@ -122,6 +127,7 @@ class Sets(SetCase):
         self.set("--disk-size", "vdc=2G")
         self.assertIn("cannot shrink", self.fails(REFUSED, "instance", "set", "box", "--disk-size", "vdc=1G"))
 
+    @gate
     def test_a_pending_change_holds_its_quota_and_its_name_and_ends_with_the_instance(self) -> None:
         self.write()
         self.limit(memory=200)
@@ -190,6 +196,7 @@ class Evacuations(SetCase):
         wait_for(lambda: all(self.node.name in self.client.call("GET", f"/blobs/{blob}")["locations"]
                              for blob in blobs), 60, "the snapshot has its replica")
 
+    @core
     def test_a_drain_moves_what_is_not_pinned(self) -> None:
         written, pinned = self.write(), self.create(name="pinned")["uuid"]
         self.set("-p", "any")
@@ -212,7 +219,6 @@ class Evacuations(SetCase):
         self.assertEqual((0, False), (status, "Continue?" in shown), shown)
         self.assertEqual((self.other.name, "on"), tuple(map(self.client.show("running").get, ("node", "power_state"))))
 
-    @gate
     def test_a_guest_that_a_move_has_shut_down_is_recovered_running(self) -> None:
         self.delete(purge=True)
         self.create(placed_on=self.other.name)
@@ -228,7 +234,6 @@ class Evacuations(SetCase):
         self.other.start()
         self.wait_well()
 
-    @gate
     def test_a_lost_node_is_recovered_from_snapshots(self) -> None:
         self.keep_role_from(self.other)
         self.write()

@@ -18,6 +18,7 @@ from support.cluster import BOOT, ROOT, Node, cluster, gate, slow, wait_for
 from support.debian_case import DebianTest
 from support.sf_program import REFUSED
 
+pytestmark = gate
 # Each step of a move, and whether the old node takes it.
 STEPS = (("move:track", True), ("move:send", True), ("move:copy", False), ("restart:record_shutdown", True),
          ("restart:ask", True), ("restart:off", True), ("move:fence", True), ("move:send_changes", True),
@@ -65,7 +66,6 @@ class GuestCase(test_set.SetCase):
         self.assertEqual(1, sum(len(node.domains("--state-running")) for node in self.nodes), step)
 
 
-@gate
 class Guests(GuestCase):
     prefix, port = "setguest", 23730
     options = {"UNDO_TIME": "0"}  # A move must still keep the old disks until its guest has started.

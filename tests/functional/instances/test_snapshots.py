@@ -9,8 +9,10 @@ import struct
 from support import disk_images
 from support import viewers
 from support.case import guest
-from support.cluster import BOOT, cluster, core, wait_for
+from support.cluster import BOOT, ci, cluster, gate, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Snapshots(ThreeNodes):
@@ -103,7 +105,6 @@ class Snapshots(ThreeNodes):
         else:
             self.fail(self.here.history(uuid))
 
-    @core
     def test_of_one_that_is_off(self):
         self.here.call("POST", f"/instances/{self.uuid}/poweroff")
         self.addCleanup(self.here.call, "POST", f"/instances/{self.uuid}/poweron")
@@ -137,6 +138,7 @@ class Snapshots(ThreeNodes):
         self.assertIn("free", failed["error_message"])
         self.assert_nothing_left()
 
+    @ci
     def test_one_that_a_crash_interrupts_fails_and_leaves_nothing(self):
         for step in ("claim", "copy"):
             with self.subTest(step):
@@ -155,6 +157,7 @@ class Snapshots(ThreeNodes):
         self.wait_well()
         self.assertEqual("created", self.snapshot(self.uuid)["vda"]["state"])
 
+    @ci
     def test_of_one_that_is_deleted_meanwhile_it_ends(self):
         uuid = self.create("brief", self.empty)
         asked = self.others[0].call("POST", f"/instances/{uuid}/snapshot")
@@ -183,6 +186,7 @@ class Snapshots(ThreeNodes):
         parsed.read_string(text)
         return dict(parsed["virt-viewer"])
 
+    @ci
     def test_a_screen_lets_in_whoever_has_the_file_and_nobody_else(self):
         for kind in ("vnc", "spice"):
             with self.subTest(kind):

@@ -8,10 +8,11 @@ import time
 import uuid
 
 from support.client import Client
-from support.cluster import core, slow, wait_for
+from support.cluster import core, gate, slow, wait_for
 from support.sf_program import NOT_ALLOWED, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 SPACES = "/auth/namespaces"
 HOUR = 3600
 NODE_CPUS = 4

@@ -4,10 +4,11 @@
 import time
 
 from support.case import guest
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, cluster, gate, slow, wait_for
 from support.sf_program import NOT_READY, SfTest
 from support.stop_times import SECONDS_AFTER_OUTAGE, SHUTDOWN_SECONDS, QuickNode, make_overdue
 
+pytestmark = gate
 ASKED = "instance asked to shut down, because its stop time has come"
 POWERED_OFF = "instance will be powered off, because it has not shut down in time"
 POSTPONED = "stop time postponed, because the node or the database was down"

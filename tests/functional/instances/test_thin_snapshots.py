@@ -7,12 +7,12 @@ import tempfile
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, cluster, core, slow, wait_for
+from support.cluster import BOOT, cluster, gate, slow, wait_for
 from support.live_disks import run_io
 from support.sf_program import SfTest
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 MOST_BASES = 3  # below one file
 
 

@@ -12,6 +12,7 @@ from support.cluster import BOOT, core, gate, wait_for
 from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, USAGE, SfTest
 
+pytestmark = core
 # This script sends the command TPM2_ReadClock. Its answer has the number of the TPM's starts, which is a part of its
 # lasting state.
 COUNT_STARTS = r"""#!/bin/sh
@@ -21,6 +22,7 @@ echo STARTS=$(dd bs=64 count=1 <&3 2>/dev/null | od -An -tu1 -j 29 -N 1).
 """
 
 
+@gate
 class LinuxInPlaceOfWindows(SfTest):
     def has_tpm_state(self, uuid):
         return uuid in self.bed.run("h1", "ls", "/var/lib/libvirt/swtpm")
@@ -46,7 +48,6 @@ class LinuxInPlaceOfWindows(SfTest):
         self.client.delete(instance["uuid"])
         self.assertFalse(self.has_tpm_state(instance["uuid"]))
 
-    @gate
     def test_the_tpm_of_a_running_guest_returns_from_its_snapshot_and_from_a_download(self):
         machine = {"memory": 128, "windows": True, "uefi": False, "user_data": user_data(COUNT_STARTS)}
         uuid = self.client.create("origin", **machine,
@@ -70,7 +71,6 @@ class LinuxInPlaceOfWindows(SfTest):
         self.addCleanup(elsewhere.delete, uuid)
         self.assertEqual(second + 1, self.starts(uuid, 1, elsewhere))
 
-    @gate
     def test_a_linux_guest_finds_its_tpm_again_after_a_stop_and_after_its_disks_were_set_aside(self):
         # The tiny guest boots only by BIOS, from virtio.
         uuid = self.client.create("linux", memory=128, windows=True, uefi=False, user_data=user_data(COUNT_STARTS),

@@ -17,10 +17,11 @@ from model.byte_history import ByteHistory
 from model.kept_history import KeptHistory
 from model.mixed_history import MixedHistory
 from model.set_history import SetHistory
-from support.cluster import LONG, SF, core, gate
+from support.cluster import LONG, SF, ci, gate, seeded
 from support.stop_times import QuickNode
 from support.three_nodes import ThreeNodes
 
+pytestmark = [gate, seeded]
 STEPS = int(os.environ.get("SF_STEPS", 3000 if LONG else 0))
 STEPS_OF_SEED, MIXED_STEPS_OF_SEED, KEPT_STEPS_OF_SEED = 100, 40, 60
 
@@ -51,6 +52,7 @@ class Seeded(WithoutGuests):
             self.assertTrue(self.counts[case], self.counts)
 
 
+@ci
 class Bytes(Seeded):
     prefix, port = "bytes", 21300
 
@@ -63,13 +65,11 @@ class Bytes(Seeded):
     def test_histories_with_resizes_and_moves(self) -> None:
         self.play(SetHistory, MIXED_STEPS_OF_SEED, ("resize", "move"))
 
-    @core
     def test_mixed_histories(self):
         self.play(MixedHistory, MIXED_STEPS_OF_SEED,
                   ("(interrupted)", "(renamed)", "(passed on)", "clone", "undo_with_sf", "apply_unchanged_lab_file"))
 
 
-@gate
 class KeptBytes(Seeded):
     """The node has a file system of its own, so that the history can fill it."""
 

@@ -11,8 +11,9 @@ import unittest
 import yaml
 
 from model import lab as model
-from support.cluster import BUILD, LONG
+from support.cluster import BUILD, LONG, gate, seeded
 
+pytestmark = [gate, seeded]
 BY_HAND = """\
 # A class
 x-common: &common

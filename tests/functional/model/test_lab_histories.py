@@ -10,9 +10,10 @@ import os
 import random
 
 from model.lab_history import LabHistory
-from support.cluster import LONG
+from support.cluster import LONG, seeded
 from support.three_nodes import ThreeNodes
 
+pytestmark = seeded
 STEPS = int(os.environ.get("SF_STEPS", 20000 if LONG else 0))
 ROUNDS = 25
 

@@ -13,7 +13,7 @@ import subprocess
 import hypothesis
 from hypothesis.stateful import run_state_machine_as_test
 
-from support.cluster import LONG, cluster, wait_for
+from support.cluster import LONG, cluster, seeded, wait_for
 from model import machine
 from model.group_steps import GroupSteps
 from model.requests import FILES
@@ -22,6 +22,7 @@ from support.pci import MadeUpPci
 from support.stop_times import QuickNode
 from support.three_nodes import ThreeNodes
 
+pytestmark = seeded
 STEPS = int(os.environ.get("SF_STEPS", 5000 if LONG else 0))
 PHASES = [hypothesis.Phase.generate] + [hypothesis.Phase.shrink] * ("SF_SHRINK" in os.environ)
 

@@ -11,10 +11,10 @@ import time
 
 from support import disk_images
 from support.client import DEADLINE, Client
-from support.cluster import cluster, core
+from support.cluster import cluster, gate, seeded
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = [gate, seeded]
 STEPS = int(os.environ.get("SF_STEPS", 0))
 SEED = int(os.environ.get("SF_SEED", random.randrange(10**9) if STEPS else 1))
 

@@ -11,8 +11,9 @@ import unittest
 from model import test_bytes
 from model.owners import Owners
 from model.stranger import Stranger
-from support.cluster import LONG, core
+from support.cluster import LONG, ci, gate, seeded
 
+pytestmark = [gate, seeded]
 SEEDS = int(os.environ.get("SF_SEEDS", 20 if LONG else 0))
 STEPS = 16
 
@@ -33,10 +34,10 @@ class Histories(test_bytes.WithoutGuests):
         return owners.story, stranger.leaks
 
 
+@ci
 class TwoStrangers(Histories):
     prefix, port = "marks", 24400
 
-    @core
     def test_no_secret_mark_reaches_the_stranger(self):
         seeds = random.sample(range(10**9), SEEDS) or [1]
         for seed in [int(os.environ["SF_SEED"])] if "SF_SEED" in os.environ else seeds:

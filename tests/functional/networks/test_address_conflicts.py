@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two clusters on one segment have the same floating addresses, as in a recovery drill."""
 
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 PREFIX = "192.168.79."
 
 

@@ -2,9 +2,9 @@
 """The used addresses of a network, and floating addresses that are routed to it."""
 
 from networks.test_networks import FLOATING, NetworkTest
-from support.cluster import core
+from support.cluster import gate
 
-pytestmark = core
+pytestmark = gate
 
 
 class Addresses(NetworkTest):

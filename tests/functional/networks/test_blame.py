@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The status blames a fault of the network on the right node, and a tenant's wish on none."""
 
-from support.cluster import slow, wait_for
+from support.cluster import gate, slow, wait_for
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class Blame(ThreeNodes):

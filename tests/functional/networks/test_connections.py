@@ -9,10 +9,11 @@ import subprocess
 
 from support import dual_stack, stand_ins
 from support.client import DEADLINE
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, gate, slow, wait_for
 from support.service import Service
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 FLOATING_NETWORK = "192.168.89.0/24"
 PORTS = itertools.count(21900)
 # This program sends its input to the first client that greets it.

@@ -6,11 +6,11 @@ import contextlib
 import subprocess
 
 from support import stand_ins
-from support.cluster import core, slow, wait_for
+from support.cluster import gate, slow, wait_for
 from support.deaf_server import BYTES, deaf_server
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 MARK = "5345435245542121"  # These bytes spell SECRET!!
 END = b"THE-END!"
 

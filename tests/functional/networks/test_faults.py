@@ -6,11 +6,12 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, LONG, cluster, slow, wait_for
+from support.cluster import BOOT, LONG, cluster, gate, slow, wait_for
 from support.mesh_watch import BOTH, MeshWatch
 from support.three_nodes import ThreeNodes
 from support.times import check_time, timed
 
+pytestmark = gate
 ADDRESS, MAC = "10.8.0.10", "02:00:00:08:00:10"
 
 

@@ -9,11 +9,11 @@ import time
 
 from support import stand_ins
 from support.case import guest
-from support.cluster import BOOT, cluster, core, slow, wait_for
+from support.cluster import BOOT, ci, cluster, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 NETBLOCK, GUEST, NEIGHBOUR, FREE, ROUTER = (
     "10.9.0.0/24", "10.9.0.10", "10.9.0.11", "10.9.0.77", "10.9.0.1")
 # Sends as different senders, again and again, and prints which of them the neighbour answers.
@@ -194,6 +194,7 @@ class Guards(ThreeNodes):
                 self.assertIn("counter packets 0 bytes 0", self.bed.run(
                     node.host, "nft", "list", "table", family, "heard"), node.name)
 
+    @ci
     def test_guests_do_not_reach_who_runs_the_cloud(self):
         network = self.network("front")
         infra = self.bed.settings["BED_INFRA"]

@@ -9,10 +9,11 @@ import subprocess
 
 from support import stand_ins
 from support.case import guest
-from support.cluster import BUILD, cluster, slow, wait_for
+from support.cluster import BUILD, cluster, core, gate, slow, wait_for
 from support.debian_case import BOOT_SECONDS
 from support.dual_stack import ANSWER, LAN, PORT, SERVER, DualStack, address_of, advertise
 
+pytestmark = gate
 PUBLIC = 21680
 REPORT = f"""#!/bin/bash
 for attempt in $(seq 120); do (: </dev/tcp/six.example/{PORT}) && out=yes && break; sleep 1; done
@@ -53,6 +54,7 @@ class OnALan(DualStack):
         self.addCleanup(self.client.request, "DELETE", f"/instances/six/ports/{PUBLIC}")
         return self.client.call("POST", "/instances/six/ports", {"port": PUBLIC, "to": 80, "public": True})
 
+    @core
     def test_a_guest_gets_its_address_its_router_and_its_name(self) -> None:
         self.assertEqual(self.ipv6_of(self.lab, self.nic["ipv4"]), self.nic["ipv6"])
         wait_for(lambda: self.lease("six") == [self.nic["ipv6"]], 30, "DHCPv6 gives the address")

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from support import stand_ins
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, gate, slow, wait_for
 from support.dual_stack import ANSWER, LAN, OTHER_SERVER, PORT, SERVER, DualStack, address_of
 
 FLOWS = 60
@@ -116,6 +116,7 @@ class Guards(DualStack):
         self.client.call("PUT", "/networks/lab/reach", {"reach": [self.infra, OTHER_SERVER]})
         self.wait_seen([*self.seen, "refused"], self.here, self.infra, OTHER_SERVER, SERVER)
 
+    @gate
     def test_the_segment_size_is_lowered(self) -> None:
         self.bed.run(*self.here, "sh", "-ec", f"ip route add {self.infra} via 10.0.0.1 advmss 1460;"
                                               f"ip route add {SERVER} via fe80::1 dev eth0 advmss 1440")

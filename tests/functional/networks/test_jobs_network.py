@@ -4,7 +4,7 @@
 import concurrent.futures
 
 from support.client import Client
-from support.cluster import wait_for
+from support.cluster import gate, wait_for
 from support.sf_program import SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -36,6 +36,7 @@ class JobsNetwork(SfCommands, ThreeNodes):
     def sql(self, statement: str) -> list[list[str]]:
         return self.bed.sql(self.database, statement)
 
+    @gate
     def test_jobs_that_come_at_once_make_one_network_outside_the_quota(self) -> None:
         team = self.tenant("crowd")
         self.sf("namespace", "limit", "crowd", "--networks", "1", "--addresses", "0", client=self.admin)
@@ -73,6 +74,7 @@ class JobsNetwork(SfCommands, ThreeNodes):
         self.sf("namespace", "reach", "derived", "all", client=self.admin)
         expect(None)
 
+    @gate
     def test_it_goes_after_a_day_without_use_unless_somebody_needs_it(self) -> None:
         teams = {name: self.tenant(name) for name in ("idle", "recent", "busy", "changed", "pooled")}
         for team in teams.values():

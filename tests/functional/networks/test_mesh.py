@@ -5,10 +5,11 @@ import json
 import re
 import time
 
-from support.cluster import core, wait_for
+from support.cluster import ci, gate, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import measured, timed, within
 
+pytestmark = gate
 ALL_MACS = "00:00:00:00:00:00"
 
 
@@ -87,7 +88,7 @@ class Mesh(ThreeNodes):
                     self.assertEqual("none", link["inet6_addr_gen_mode"])
                     self.assertTrue(link["ifalias"].endswith(" " + network["uuid"]))
 
-    @core
+    @ci
     def test_frames_pass_whole_and_to_their_own_mesh_alone(self):
         vnis = [self.create(self.nodes[0], name)["vxid"] for name in ("one", "two")]
         self.wait_mesh(vnis, self.nodes, 5)

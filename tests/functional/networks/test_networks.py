@@ -7,9 +7,10 @@ import uuid as uuids
 from concurrent.futures import ThreadPoolExecutor
 
 from support.case import NodeTest, guest
-from support.cluster import core, slow, wait_for
+from support.cluster import core, gate, slow, wait_for
 from support.shapes import INTERFACE, NETWORK
 
+pytestmark = gate
 FLOATING = ipaddress.ip_network("192.168.20.0/24")
 
 # What sf-client needs, and the ports that it does not know.
@@ -59,8 +60,8 @@ class NetworkTest(NodeTest):
         self.client.delete(instance["uuid"])
 
 
-@core
 class Networks(NetworkTest):
+    @core
     def test_create_show_list_delete(self):
         made = self.network("front", "10.1.0.0/24", provide_nat=True)
         self.assertEqual(("front", self.client.namespace, "10.1.0.0/24", True, True, False), tuple(
@@ -90,6 +91,7 @@ class Networks(NetworkTest):
             made[key]
             for key in ("provide_dhcp", "provide_nat", "provide_dns", "floating_gateway")))
 
+    @core
     def test_bad_netblocks_are_400(self):
         for netblock in ("10.0.0.1/24", "10.0.0.0/30", "front", "10.0.0.0/33", None, 7):
             error = self.client.refused(400, "POST", "/networks",
@@ -103,6 +105,7 @@ class Networks(NetworkTest):
             self.assertIn(reason, self.client.refused(400, "POST", "/networks",
                                                       {"name": "bad", "netblock": netblock}))
 
+    @core
     def test_namespaces_are_kept_apart(self):
         made = self.network("apart")
         other = self.new_namespace()
@@ -161,6 +164,7 @@ class Networks(NetworkTest):
 
 
 class Interfaces(NetworkTest):
+    @core
     def test_an_instance_in_two_networks_has_two_interfaces_in_the_order_asked_for(self):
         front, back = self.network("two-front"), self.network("two-back", "10.2.0.0/29",
                                                                provide_nat=True)
@@ -227,6 +231,7 @@ class Interfaces(NetworkTest):
         self.client.refused(404, "GET", "/instances/refused")
         self.assertEqual(1, len(self.client.call("GET", "/networks/refuser/interfaces")))
 
+    @core
     def test_float_shows_at_once_and_defloat_takes_it_back(self):
         self.network("floats", provide_nat=True)
         interface = self.instance("floats", {"network_uuid": "floats"})["interfaces"][0]
@@ -335,8 +340,8 @@ class HostReboot(NetworkTest):
             self.assertEqual("created", self.client.show(made["uuid"])["state"])
 
 
-@core
 class Deletion(NetworkTest):
+    @core
     def test_a_network_in_use_waits_for_its_last_interface(self):
         network = self.network("waiting")
         made = self.instance("waiting", {"network_uuid": "waiting"})

@@ -6,7 +6,7 @@ import json
 import re
 from typing import Any
 
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.sf_program import REFUSED, USAGE, SfCommands, SfTest
 from support.three_nodes import ThreeNodes
 
@@ -43,6 +43,7 @@ class PortsTest(SfTest):
 
 
 class Ranges(PortsTest):
+    @gate
     def test_a_range_is_one_entry(self) -> None:
         self.box()
         self.do(f"instance float box --ports 22,60000-61000/udp,80-80 --from {OFFICE}",
@@ -66,6 +67,7 @@ class Ranges(PortsTest):
             self.sf(noun, "unpublish", name, whole)
             self.assertEqual([], published())
 
+    @gate
     def test_a_wrong_range_is_refused(self) -> None:
         self.box()
         for wrong in ("200-100", "0-5", "1-65536", "100-", "1-2-3"):
@@ -114,6 +116,7 @@ class Ranges(PortsTest):
             self.assertCountEqual(kept, published())
             self.sf("apply", "--delete", "lab", "--yes")
 
+    @gate
     def test_a_port_beside_other_fields_is_read_like_one_by_itself(self) -> None:
         def lab(*ports: dict) -> list[dict]:
             return [{**BLANK, "name": "box", "networks": ["front"], "ports": ports}]
@@ -146,6 +149,7 @@ class Ranges(PortsTest):
             self.assertIn(ports, exported)
         self.assertEqual(NOTHING, self.sf("apply", "-", stdin=exported))
 
+    @gate
     def test_two_instances_swap_their_ranges(self) -> None:
         for ranges in (("100-200", "300-400"), ("300-400", "100-200")):
             self.apply(instances=[{**BLANK, "name": name, "networks": ["front"], "ports": [ports]}
@@ -176,6 +180,7 @@ class Ranges(PortsTest):
         self.do(f"instance float box --ports 22 --from {OFFICE}", "group publish web 100")
 
 
+@gate
 class SharedAddress(SfCommands, ThreeNodes):
     prefix, port, hosts = "sharedranges", 23970, ("h2",)
 
@@ -251,6 +256,7 @@ class SourcesOfGroups(PortsTest):
         self.assertEqual([OFFICE], self.client.show(moved)["interfaces"][1]["from"])
 
 
+@gate
 class Views(PortsTest):
     def test_lists_of_addresses_show_published_ports(self) -> None:
         self.box()

@@ -8,10 +8,11 @@ import subprocess
 
 from support import stand_ins
 from support.client import DEADLINE
-from support.cluster import SF, SYSTEM_KEY, core, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
+pytestmark = gate
 # This program answers on TCP and UDP with its name and the address of its caller.
 SERVER = """
 import socket, sys, threading
@@ -203,6 +204,7 @@ class PublicPorts(ThreeNodes):
     def test_a_port_is_published_in_time(self):
         self.test_a_port_is_private_until_it_is_made_public_and_can_be_closed()
 
+    @core
     def test_a_port_must_be_offered_granted_and_free(self):
         for status, port, cause in ((409, NOT_OFFERED, "offer: 21080-21099"),
                                     (403, NOT_GRANTED, "granted ports: 21080-21081"),

@@ -7,10 +7,9 @@ import ipaddress
 import subprocess
 
 from support import stand_ins
-from support.cluster import cluster, core, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
 OUTSIDE = "198.51.100"
 NAMES = {"good.example": f"{OUTSIDE}.1", "cdn.elsewhere": f"{OUTSIDE}.2", "bad.example": f"{OUTSIDE}.3",
          "more.example": f"{OUTSIDE}.4", "floating.good.example": "203.0.113.3"}
@@ -220,6 +219,7 @@ class AnyAddress(Guarded):
                                f"{at}/k.pid", "-r", f"{at}/v.pid", stderr=subprocess.DEVNULL):
             yield
 
+    @gate
     def test_keepalived_pods_and_ipv6_work_across_hosts(self):
 
         def has_it(name):

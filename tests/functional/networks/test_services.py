@@ -8,12 +8,12 @@ import time
 from support import disk_images, stand_ins
 from support.case import guest
 from support.client import DEADLINE
-from support.cluster import BOOT, SUPPORT, cluster, core, slow, wait_for
+from support.cluster import BOOT, SUPPORT, cluster, gate, slow, wait_for
 from support.mesh_watch import MeshWatch
 from support.three_nodes import ThreeNodes
 from support.times import report, timed, within
 
-pytestmark = core
+pytestmark = gate
 FLOOD = SUPPORT / "dhcp_flood.py"
 NETBLOCK, FIRST, SECOND = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
 

@@ -8,10 +8,11 @@ import time
 
 from support import stand_ins
 from support.client import DEADLINE
-from support.cluster import ROOT, Node, slow, wait_for
+from support.cluster import ROOT, Node, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import report
 
+pytestmark = gate
 GATEWAY, ADDRESS = "10.9.0.1", "10.9.0.10"
 HEARTBEAT_SECONDS = 3
 GREET_AND_KEEP = """

@@ -3,9 +3,10 @@
 A network namespace on the host is the far end of that link."""
 
 from support import stand_ins
-from support.cluster import wait_for
+from support.cluster import gate, wait_for
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 HOST = "h4"
 FAR, RESOLVER, OTHER_RESOLVER = "203.0.113.1", "203.0.113.53", "203.0.113.54"
 NAME, ADDRESS = "wiki.example", "192.0.2.80"

@@ -5,10 +5,10 @@ import json
 import pathlib
 import tempfile
 
-from support.cluster import cluster, core
+from support.cluster import cluster, gate
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 MIXED = "the cluster runs {} guests, but this node would run {} guests"
 AMD64 = {"GUEST_ARCHITECTURE": "amd64"}
 

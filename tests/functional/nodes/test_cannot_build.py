@@ -8,10 +8,12 @@ import signal
 import subprocess
 
 from support import disk_images
-from support.cluster import cluster, slow, wait_for
+from support.cluster import cluster, gate, slow, wait_for
 from support.image_server import Held, Status
 from support.libvirt_relay import BEGIN_BACKUP, DEFINE, LIST, SUSPEND, LibvirtRelay
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 def causes(client, name):

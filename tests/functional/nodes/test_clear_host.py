@@ -5,9 +5,9 @@ import re
 import unittest
 
 from support import disk_images
-from support.cluster import Node, cluster, core, wait_for
+from support.cluster import Node, cluster, gate, wait_for
 
-pytestmark = core
+pytestmark = gate
 
 
 class ClearHost(unittest.TestCase):

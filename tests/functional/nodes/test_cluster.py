@@ -4,11 +4,11 @@
 import re
 import time
 
-from support.cluster import Node, alone, core, slow, wait_for
+from support.cluster import Node, alone, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
-pytestmark = core
+pytestmark = gate
 LOADED = time.time()
 
 
@@ -29,6 +29,7 @@ class Trio(ThreeNodes):
 
     # ---- members ---------------------------------------------------------------------------------
 
+    @core
     def test_with_sql_url_alone_nodes_find_each_other_and_each_answers_for_all(self):
         for node in self.nodes:
             rows = self.rows(node)
@@ -40,6 +41,7 @@ class Trio(ThreeNodes):
                 self.assertEqual(self.port, row["gossip"]["api_port"])
             self.assertEqual(1, sum(row["is_network_node"] for row in rows.values()))
 
+    @core
     def test_members_is_a_table_for_people_and_needs_no_key(self):
         done = self.nodes[1].tool("members")
         self.assertEqual(0, done.returncode, done.stderr)
@@ -117,6 +119,7 @@ class Trio(ThreeNodes):
     def test_a_silent_host_is_noticed_in_time(self):
         self.test_a_silent_host_is_unreachable_then_dead_and_comes_back_by_itself()
 
+    @core
     def test_a_daemon_that_is_stopped_says_goodbye(self):
         victim, others = self.nodes[2], self.nodes[:2]
         self.assertEqual(0, victim.stop())
@@ -171,6 +174,7 @@ class Trio(ThreeNodes):
 
     # ---- the role --------------------------------------------------------------------------------
 
+    @core
     def test_a_killed_holder_is_replaced_in_the_next_term_and_does_not_take_the_role_back(self):
         name, term = self.holder(self.nodes[0])
         victim = self.node_named(name)

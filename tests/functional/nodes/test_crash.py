@@ -11,9 +11,10 @@ import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import SF, slow, wait_for
+from support.cluster import SF, ci, gate, slow, wait_for
 from support.image_server import Held
 
+pytestmark = gate
 # These are parts of the step `libvirt`. They are in the metrics, but the daemon cannot crash there.
 PARTS_OF_STEPS = {"libvirt_define", "libvirt_create"}
 
@@ -187,6 +188,7 @@ class Crash(NodeTest):
         self.assertEqual([200, 200], self.images.statuses(self.path("slow")))
         self.assertEqual([], self.node.downloads())
 
+    @ci
     def test_what_a_crash_left_without_a_row_is_removed_but_not_what_is_a_strangers(self):
         uuid = self.create("orphan")
         self.client.wait(uuid, "created")

@@ -6,9 +6,9 @@ links, rules and resolvers."""
 import re
 import unittest
 
-from support.cluster import Node, cluster, core, wait_for
+from support.cluster import Node, cluster, core, gate, wait_for
 
-pytestmark = core
+pytestmark = gate
 NAME = "sf-check"
 REFUSING = "mysql://a:b@127.0.0.1:9/c"  # no server listens there
 # The rules that firewalld makes, shortened.
@@ -104,6 +104,7 @@ class HostCheck(unittest.TestCase):
         self.inside("ip link del eth0")
         start("this host has the address 203.0.113.7 now", SF_SPEEDUP="120")
 
+    @core
     def test_it_works_before_anything_is_set(self):
         verdict, text, advice = self.check("MySQL")
         self.assertEqual("FAILED", verdict)
@@ -147,6 +148,7 @@ class HostCheck(unittest.TestCase):
                 self.inside(advice)
                 self.assertEqual(("ok", "open to other nodes", None), self.check("ports"))
 
+    @core
     def test_a_firewall_that_admits_the_nodes_is_open_and_the_database_is_opened_only_to_them(self):
         self.give_address()
         url = "mysql://sf:secret@198.51.100.7:13306,203.0.113.8:13306/sf"

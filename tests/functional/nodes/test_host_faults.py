@@ -6,7 +6,7 @@ import os
 import resource
 import signal
 
-from support.cluster import slow, wait_for
+from support.cluster import gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 from support.times import timed, within
 
@@ -58,6 +58,7 @@ class HostFaults(ThreeNodes):
         self.away.rename(self.node.folder(self.uuid))
         self.wait_running()
 
+    @gate
     def test_an_instance_in_error_can_be_started_again(self):
         self.crash()
         disk = self.node.folder(self.uuid) / "disk0.qcow2"

@@ -9,9 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import Node, core, slow, wait_for
+from support.cluster import Node, core, gate, slow, wait_for
 from support.image_server import Held
 from support.times import measured, timed, within
+
+pytestmark = gate
 
 
 class StopAndStart(NodeTest):
@@ -93,6 +95,7 @@ class StopAndStart(NodeTest):
         self.assertIn("13000", done.stderr)
         self.assertTrue(self.node.running())
 
+    @core
     def test_a_second_daemon_on_the_same_storage_touches_nothing_of_the_first(self):
         done = self.node.tool("run", options={"API_PORT": "13999"})
         self.assertNotEqual(0, done.returncode)
@@ -212,12 +215,14 @@ class Subcommands(NodeTest):
                      "migrate"):
             self.assertIn(word, done.stdout)
 
+    @core
     def test_config_prints_what_is_in_force_without_the_password(self):
         done = self.node.tool("config")
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertRegex(done.stdout, r"NODE_NAME\W+h1\b")
         self.assertNotIn("sfpass", done.stdout)
 
+    @core
     def test_check_prints_a_table_of_what_is_well_and_what_to_do(self):
         done = self.node.tool("check")
         self.assertEqual(0, done.returncode, done)

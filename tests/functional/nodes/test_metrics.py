@@ -13,11 +13,11 @@ import subprocess
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import ROOT, core, slow, wait_for
+from support.cluster import ROOT, ci, core, gate, slow, wait_for
 from support.manual import page, section
 from support.openapi import Description
 
-pytestmark = core
+pytestmark = gate
 BOARD = ROOT / "node/package/monitoring/grafana.json"
 ALERTS = ROOT / "node/package/monitoring/alerts.yml"
 ALERTS_TEST = ROOT / "tests/templates/alerts_test.yml"
@@ -113,6 +113,7 @@ class Metrics(NodeTest):
                 self.assertIn(labels.get("route", "unknown"), routes | {"unknown"})
         self.assertLess(text.count("\n"), 5000)
 
+    @core
     def test_calls_are_counted_by_route_and_status(self):
         series = 'api_requests_total{method="GET",route="/instances/{ref}",status="%s"}'
         before = [self.figure(series % status) for status in (200, 404)]
@@ -124,6 +125,7 @@ class Metrics(NodeTest):
         self.assertGreaterEqual(after[1], before[1] + 2)
         self.assertGreater(self.figure('api_request_seconds_count{method="GET",route="/instances/{ref}"}'), 3)
 
+    @core
     def test_an_instance_and_its_making_are_seen(self):
         wait_for(lambda: self.figure('instances{state="created"}') >= 1, 30, "it is counted", self.read)
         # These are counted after the row has its state: by the next pass, and at the end of the build.
@@ -175,6 +177,7 @@ class Metrics(NodeTest):
         wait_for(find, 30, f"{network} has a dnsmasq", self.node.tail)
         return find()
 
+    @ci
     def test_what_an_instance_uses_is_for_its_owner(self):
         read = lambda: self.client.call("GET", f"/instances/{self.instance}/usage")
 
@@ -275,6 +278,7 @@ class Metrics(NodeTest):
             self.assertIn(f'manual: "docs/reference.md#{name.lower()}"', alert)
             self.assertIn(name, sections)
 
+    @core
     def test_the_manual_names_only_metrics_that_exist(self):
         named = set(re.findall(r"`([a-z_]+_total)\b", page("options.md")))
         self.assertIn("logins_total", named)

@@ -5,10 +5,10 @@ import os
 import signal
 
 from support import disk_images
-from support.cluster import Node, cluster, core, slow, wait_for
+from support.cluster import Node, cluster, core, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 NETBLOCK, ADDRESS = "10.13.0.0/24", "10.13.0.50"
 
 
@@ -82,6 +82,7 @@ class NodeLost(ThreeNodes):
 
     # ---- lost, and back --------------------------------------------------------------------------
 
+    @core
     def test_what_is_lost_is_in_error_until_the_node_is_back_and_then_as_its_rows_say(self):
         running, failing, unwanted = (self.create(name) for name in ("running", "failing", "no"))
         qemu = self.victim.qemu(running)
@@ -129,6 +130,7 @@ class NodeLost(ThreeNodes):
 
     # ---- deleted ---------------------------------------------------------------------------------
 
+    @core
     def test_a_dead_node_is_deleted_with_its_instances_and_stays_out(self):
         path = f"/nodes/{self.victim.name}"
         network = [{"network_uuid": "lost", "address": ADDRESS, "macaddress": "02:00:00:aa:bb:cc"}]
@@ -196,6 +198,7 @@ class NodeLost(ThreeNodes):
         self.assert_refused()
         self.clear_host()
 
+    @core
     def test_only_an_administrator_deletes_nodes(self):
         self.client.call("POST", "/auth/namespaces",
                          {"namespace": "user", "key_name": "k", "key": "secret"})

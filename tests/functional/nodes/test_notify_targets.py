@@ -10,9 +10,10 @@ import unittest
 import urllib.request
 
 from support.chat_services import TOKEN, ChatServices
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import Node, cluster, core, gate, slow, wait_for
 from support.receivers import LOCAL, PASSWORD, Receivers
 
+pytestmark = core
 FORMATS = ("slack", "discord", "teams", "gotify", "text")
 TEST_MESSAGE = r"^Shaken Fist default: test message\n+Sent by node targets\. `sf status` shows the current state\.$"
 SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
@@ -63,6 +64,7 @@ class Targets(unittest.TestCase):
         self.assertIn("FAILED: the monitor does not know this URL: OK (not found)",
                       self.notify("--heartbeat", self.chat.url_of("healthchecks"), "--test", status=1))
 
+    @gate
     def test_only_a_relay_without_a_login_may_have_any_certificate(self) -> None:
         servers = Receivers(self.address)
         self.addCleanup(servers.close)

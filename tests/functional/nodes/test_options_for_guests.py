@@ -2,10 +2,10 @@
 """Tests what a node does for its guests by its options and its disk, and when its work is cut short."""
 
 from support.case import NodeTest
-from support.cluster import core, wait_for
+from support.cluster import gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = core
+pytestmark = gate
 
 
 class OwnStart(NodeTest):

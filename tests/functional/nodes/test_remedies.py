@@ -7,10 +7,12 @@ import re
 import tempfile
 
 from support import damage, disk_images, manual, remedies, stand_ins
-from support.cluster import cluster, slow, wait_for
+from support.cluster import ci, cluster, gate, slow, wait_for
 from support.sf_program import SfCommands
 from support.small_disk import full_disk
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 def section_of(name: str) -> str:
@@ -66,6 +68,7 @@ class DamagedImage(RemedyTest):
                       self.type(remedy, "sf --namespace NAME image show IMAGE", NAME="team", IMAGE="golden"))
 
 
+@ci
 class LostNode(RemedyTest):
     prefix, port = "remedynode", 23990
 

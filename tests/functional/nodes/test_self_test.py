@@ -5,9 +5,11 @@ import contextlib
 import glob
 from collections.abc import Iterator
 
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, gate, slow, wait_for
 from support.small_disk import full_disk, small_disk
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class HastyNode(Node):

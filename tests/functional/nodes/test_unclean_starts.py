@@ -4,7 +4,10 @@
 import os
 import signal
 
+from support.cluster import gate
 from support.three_nodes import ThreeNodes
+
+pytestmark = gate
 
 
 class UncleanStarts(ThreeNodes):

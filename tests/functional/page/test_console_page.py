@@ -5,9 +5,10 @@ to the daemons' logs."""
 import json
 
 from support.case import NodeTest, guest, user_data
-from support.cluster import BOOT, SYSTEM_KEY, core, gate, slow, wait_for
+from support.cluster import BOOT, SYSTEM_KEY, gate, slow, wait_for
 from support.in_browser import TERMINAL_ROWS, InBrowser
 
+pytestmark = gate
 # A shell for the keyboard and the screen.
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
 PORTS = [{"port": 8080, "to": 80}, {"port": 2222, "to": 22}]
@@ -78,7 +79,6 @@ class Consoles(InBrowser, NodeTest):
 
     # ---- the console -----------------------------------------------------------------------------
 
-    @core
     def test_commands_typed_and_pasted_into_the_console_have_results(self):
         browser = self.browser
         self.view("instances", self.guest)
@@ -113,7 +113,6 @@ class Consoles(InBrowser, NodeTest):
         self.browser.wait(CONNECTED)
         self.wait_surface("#")
 
-    @gate
     def test_the_console_has_the_size_that_the_guest_believes_in(self):
         browser = self.browser
         self.open_console()
@@ -168,7 +167,6 @@ class Consoles(InBrowser, NodeTest):
         self.assertGreaterEqual(screen["width"] / max(map(len, self.rows())), 7, "the pixels of a letter")
         self.look("console-phone", "light", 390)
 
-    @gate
     def test_output_goes_on_below_after_the_reset_that_systemd_sends_before_a_login(self):
         browser = self.browser
         self.view("instances", self.guest, "console")
@@ -181,7 +179,6 @@ class Consoles(InBrowser, NodeTest):
         rows = [row.strip() for row in browser.js(f"{TERMINAL_ROWS}.map((one) => one.textContent)")]
         self.assertEqual("21: 3 7", rows[rows.index("15: 3 5") + 1], rows)
 
-    @gate
     def test_a_console_in_use_is_taken_over_and_back(self):
         browser = self.browser
         self.open_stream()
@@ -200,7 +197,6 @@ class Consoles(InBrowser, NodeTest):
         browser.click("Take over")
         browser.wait(CONNECTED)
 
-    @gate
     def test_the_reason_of_an_end_is_shown_and_the_way_back_works(self):
         browser = self.browser
         uuid = self.client.create("short", self.empty)["uuid"]
@@ -219,7 +215,6 @@ class Consoles(InBrowser, NodeTest):
 
     # ---- the screen ------------------------------------------------------------------------------
 
-    @gate
     def test_the_screen_shows_keys_and_gets_pasted_text(self):
         browser = self.browser
         self.view("instances", self.guest)
@@ -244,14 +239,12 @@ class Consoles(InBrowser, NodeTest):
         self.client.wait_console(self.guest, "TINY BOOTED", BOOT, booted)
         browser.wait(CONNECTED)
 
-    @gate
     def test_a_missing_library_is_named_with_its_package(self):
         self.bed.run("h1", "mount", "-t", "tmpfs", "none", "/usr/share/novnc")
         self.addCleanup(self.bed.run, "h1", "umount", "/usr/share/novnc")
         self.view("instances", self.guest, "screen")
         self.browser.wait(f"{STATE}.includes('apt install novnc')")
 
-    @gate
     def test_a_refused_connection_is_explained(self):
         """The page uses a ticket twice here."""
         browser = self.browser
@@ -268,7 +261,6 @@ class Consoles(InBrowser, NodeTest):
 
     # ---- what it uses and serves -----------------------------------------------------------------
 
-    @core
     def test_use_is_shown_against_size_and_ports_are_links(self):
         browser = self.browser
         used = wait_for(lambda: self.client.call("GET", "/usage")[0]["guest_memory"], 60, "the guest has reported")
@@ -316,7 +308,6 @@ class Consoles(InBrowser, NodeTest):
 
     # ---- how it looks ----------------------------------------------------------------------------
 
-    @gate
     def test_both_on_any_screen_in_light_and_dark_can_be_read(self):
         browser = self.browser
         for scheme, width in (("light", 1280), ("dark", 1280), ("light", 360), ("dark", 360)):
@@ -328,7 +319,6 @@ class Consoles(InBrowser, NodeTest):
                 self.look(kind, scheme, width)
 
 
-@gate
 class Restart(InBrowser, NodeTest):
     on_victim = True
 

@@ -5,10 +5,11 @@ import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import SYSTEM_KEY, Node
+from support.cluster import SYSTEM_KEY, Node, ci, gate
 from support.image_server import Held
 from support.in_browser import InBrowser
 
+pytestmark = gate
 # Each list of people has the namespaces that it gives.
 LISTS = {
     "eva@example.org, finn, gus": "eva, finn, gus",
@@ -189,6 +190,7 @@ class Forms(InBrowser, NodeTest):
         }})""")
         self.assertEqual(sizes, dict(zip(sizes, self.browser.wait("window.sizes"))))
 
+    @ci
     def test_a_restore_an_undo_a_rebuild_without_space_and_a_deletion(self) -> None:
         browser, client = self.browser, self.new_namespace()
 

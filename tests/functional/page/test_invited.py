@@ -9,11 +9,12 @@ import time
 import uuid
 
 from support.case import guest
-from support.cluster import SYSTEM_KEY, core, slow, wait_for
+from support.cluster import SYSTEM_KEY, ci, gate, slow, wait_for
 from support.debian_case import BOOT_SECONDS
 from support.in_browser import TERMINAL_ROWS, InBrowser
 from support.sf_program import SfTest
 
+pytestmark = gate
 PASSWORD = r"[a-x2-9]{4}(?:-[a-x2-9]{4}){3}"
 NAMES = ".list tbody th"
 
@@ -46,7 +47,7 @@ class Invited(InBrowser, SfTest):
 
     # ---- the link ------------------------------------------------------------------------------------------------
 
-    @core
+    @ci
     def test_the_link_logs_in_for_ten_hours_and_its_key_is_kept_nowhere(self):
         browser, student = self.browser, self.new_namespace()
         link = self.invite(student, "--link", "--keyname", "link")
@@ -118,6 +119,7 @@ class Invited(InBrowser, SfTest):
 
     # ---- lists -----------------------------------------------------------------------------------------------------
 
+    @ci
     def test_a_list_is_filtered_and_sorted_and_an_action_reaches_only_the_rows_that_are_shown(self):
         browser, student = self.browser, self.new_namespace()
         self.create(student, "web10", "web2", "db")

@@ -9,6 +9,7 @@ from support.client import Client
 from support.cluster import BOOT, core, gate, wait_for
 from support.page_case import JobTest
 
+pytestmark = gate
 WHAT = ".events [data-title=What] summary"
 
 
@@ -50,7 +51,6 @@ class Jobs(JobTest):
         self.assertEqual({"owner": "ann"}, self.wait_successor(box)["metadata"])
         self.assertEqual([], self.client.call("GET", "/kept-disks"))
 
-    @gate
     def test_the_list_brings_back_earlier_disks_and_an_instance_whose_name_is_taken(self) -> None:
         browser, first = self.browser, self.make_box(memory=96)
         self.client.call("DELETE", "/instances/box")
@@ -75,7 +75,6 @@ class Jobs(JobTest):
         self.finish("Bring back")
         self.assertEqual(96, self.wait_successor(first, "older")["memory"])
 
-    @gate
     def test_the_keyboard_alone_creates_with_the_defaults_deletes_and_brings_back(self) -> None:
         def use(*labels: str) -> None:
             for label in labels:
@@ -138,7 +137,6 @@ class Jobs(JobTest):
         new = self.wait_successor(box)
         self.assertEqual((128, total + 4, "off"), (new["memory"], new["disk_total"], new["status"]))
 
-    @gate
     def test_a_running_guest_gets_more_memory_and_keeps_its_password(self) -> None:
         browser = self.browser
         self.be_user()
@@ -158,7 +156,6 @@ class Jobs(JobTest):
         self.assertEqual((192, box["disk_total"], "on"), (new["memory"], new["disk_total"], new["power_state"]))
         browser.wait_text(password)
 
-    @gate
     def test_a_wrong_time_of_day_is_explained_in_the_words_of_the_form(self) -> None:
         browser = self.browser
         self.be_user("instances", self.make_box()["uuid"], "snapshots")
@@ -169,7 +166,6 @@ class Jobs(JobTest):
             self.submit("Save")
             self.assertIn(words, browser.error_at("at"))
 
-    @gate
     def test_the_state_of_a_tpm_is_asked_for_a_windows_guest(self) -> None:
         browser = self.browser
         self.be_user()
@@ -184,7 +180,6 @@ class Jobs(JobTest):
 
     # ---- a teacher -------------------------------------------------------------------------------
 
-    @gate
     def test_a_refused_invitation_keeps_its_list_and_a_retry_invites_only_the_rest(self) -> None:
         browser, teacher = self.browser, self.make_teacher()
         self.log_in(teacher.namespace, "secret")
@@ -210,7 +205,6 @@ class Jobs(JobTest):
         self.finish("Close")
         self.assertCountEqual(["eva", "finn", "finn-b"], self.children())
 
-    @gate
     def test_a_class_is_kept_running_deleted_and_brought_back_at_once(self) -> None:
         browser, teacher = self.browser, self.make_teacher()
         self.admin.call("PUT", f"/auth/namespaces/{teacher.namespace}/stop-after", {"stop_after": 7200})
@@ -264,7 +258,6 @@ class Jobs(JobTest):
 
     # ---- an administrator ------------------------------------------------------------------------
 
-    @gate
     def test_the_reach_and_the_time_limit_of_a_tenant_are_shown_and_changed(self) -> None:
         browser, route = self.browser, f"/auth/namespaces/{self.client.namespace}"
         self.be_admin("namespaces", self.client.namespace)
@@ -299,7 +292,6 @@ class Jobs(JobTest):
         self.submit("Create")
         self.assertRegex(browser.error_at("destinations"), r"an administrator can allow it\Z")
 
-    @gate
     def test_a_teacher_is_deleted_only_together_with_her_class(self) -> None:
         browser, teacher = self.browser, self.make_teacher()
         ann = self.invite("ann")

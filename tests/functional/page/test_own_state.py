@@ -3,7 +3,7 @@
 
 from support import disk_images
 from support.case import guest
-from support.cluster import BOOT, slow, wait_for
+from support.cluster import BOOT, gate, slow, wait_for
 from support.page_case import JobTest
 
 PASSWORD = "[aria-label='Copy the password']"
@@ -51,6 +51,7 @@ class OwnState(JobTest):
         browser.fill("disk_size", "8G")
         self.assertEqual(box["name"], self.replace("Restore")["name"])
 
+    @gate
     def test_the_bookmark_of_a_console_leads_to_the_successor(self) -> None:
         browser, box = self.browser, self.make_box()
         self.be_user("instances", box["uuid"])

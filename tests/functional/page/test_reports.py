@@ -2,8 +2,11 @@
 """The page says what has happened, in its own words: also after Cancel, a lost response or a retry."""
 
 from support.client import DEADLINE
+from support.cluster import gate
 from support.page_case import JobTest
 from support.page_proxy import PageProxy
+
+pytestmark = gate
 
 
 class Reports(JobTest):

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from support.cluster import core, wait_for
+from support.cluster import wait_for
 from support.sf_program import SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -87,7 +87,6 @@ class Lineages(SfCommands, ThreeNodes):
                  " UPDATE named_snapshots SET instance_record ="
                  " JSON_REPLACE(instance_record, '$.has_last_ways_in', TRUE)")
 
-    @core
     def test_a_port_stays_closed_if_the_previous_release_has_restored_the_instance_and_closed_it(self) -> None:
         self.delete()
         with self.as_previous_release():

@@ -15,7 +15,7 @@ import unittest
 
 from releases.test_released import RECORD, RELEASED, apply, assert_has
 from support import disk_images
-from support.cluster import Node, cluster, wait_for
+from support.cluster import Node, cluster, gate, wait_for
 from support.live_disks import CLUSTER, run_io
 from support.sf_program import SfCommands
 from support.sso_case import SsoTest
@@ -32,6 +32,7 @@ LAB = {"name": "course", "delete_after": f"{YEARS}s",
 VIEWS = ("/lab-deadlines", "/auth/sso", "/auth/namespaces/ann/key-history", "/instances/db/named-snapshots")
 
 
+@gate
 @unittest.skipUnless(RECORD, "SF_RECORD names the release to record")
 class Recording(SsoTest):
     prefix, port, hosts = "stored", PORT, ("h3",)

@@ -15,10 +15,11 @@ import unittest
 
 from support.background import Background
 from support.client import DEADLINE
-from support.cluster import BUILD, HOSTS, LONG, slow, wait_for
+from support.cluster import BUILD, HOSTS, LONG, gate, slow, wait_for
 from support.manual import commands
 from support.three_nodes import ThreeNodes
 
+pytestmark = gate
 NOW, NEXT = "node/sf-node", "node/sf-node-next"
 PAUSE = 0.02 if LONG else 0.15  # seconds between two reads of a client
 # Commands of the manual: one to run once, some for each node, and one to return to the old release.

@@ -15,6 +15,7 @@ from sweep.population import Shape
 from sweep.runner import Cost, open_sweep
 from sweep.steps import Api, Sf
 
+pytestmark = gate
 SMALL, LARGE = 50, 500
 AIM = 1.2
 # A small table may be scanned or not, and a command may poll more often. But the large cluster has at least 90 more
@@ -70,7 +71,6 @@ def describe_growth(step: str, small: Cost, large: Cost, expected: list[Expected
     return "\n".join(lines)
 
 
-@gate
 class Growth(unittest.TestCase):
     def check(self, shape: Shape, expected: list[Expected]) -> None:
         with open_sweep(shape) as sweep:
