@@ -8,7 +8,7 @@
 #   tier    run: in plain tests/run; ci: with --ci. The others run by name, as tests/gate does. A stage of both tiers has
 #           marks beside its cases.
 #   group   In a tier, its members run side by side. Daemons miss their deadlines on a busy machine, so nothing that
-#           only computes, such as a compiler or a linter, belongs to the group "hosts".
+#           only computes, such as a compiler or a linter, belongs to the groups "machines" and "hosts".
 #   needs   those of vagrant/require, "compiler" or "micromamba"
 stage_table() {
   cat <<'TABLE'
@@ -18,9 +18,9 @@ lint           ci      sources  apt packages:lint compiler
 build          run,ci  sources  compiler
 unit           run     units    compiler packages:unit program:qemu-img program:isoinfo
 sim            run     units    compiler packages:unit
+scripts        ci      machines hosts packages:package packages:format packages:tidy
+package        ci      machines hosts compiler packages:systemd
 host           run,ci  hosts    hosts compiler packages:host
-scripts        ci      hosts    hosts packages:package packages:format packages:tidy
-package        ci      hosts    hosts compiler packages:systemd
 functional     run,ci  hosts    hosts compiler packages:functional
 trixie         -       -        hosts micromamba packages:bootstrap
 quickstart     -       -        hosts compiler packages:quickstart packages:page packages:pytest

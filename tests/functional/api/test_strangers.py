@@ -11,7 +11,7 @@ import xml.etree.ElementTree as ElementTree
 
 from support.case import NodeTest, user_data
 from support.client import SSH_KEY
-from support.cluster import core, gate
+from support.cluster import gate
 
 pytestmark = gate
 NASTY = (
@@ -89,7 +89,6 @@ class Wishes(NodeTest):
     def body(self, **fields):
         return {"name": "x", "cpus": 1, "memory": 64, "disk": [{"base": self.empty}], **fields}
 
-    @core
     def test_names_are_letters_digits_and_hyphens_or_refused(self):
         for name in (*NASTY, "a.b", "a_b", "a/b", "ä", "a\n"):
             if name in ("null", "None", "true", "0", "-rf"):
@@ -117,7 +116,6 @@ class Wishes(NodeTest):
                 if text not in ("null", "None", "true", "0"):
                     self.admin.refused(400, "POST", "/auth/namespaces", {"namespace": text})
 
-    @core
     def test_texts_for_the_guest_reach_its_drive_and_nothing_else(self):
         key = SSH_KEY + " '\"<>&{{x}}$(id)`\\ é\U0001f98a\n"
         script = "#!/bin/sh\n# '\"<>&{{x}}{{{y}}}$(id)`\\ é\U0001f98a \0 end\n"
@@ -164,7 +162,6 @@ class Bodies(NodeTest):
             self.assertTrue(answer.error)
         return answer.status
 
-    @core
     def test_bodies_that_are_no_json_object_are_400(self):
         for body in (b"{", b"}", b"[]", b"7", b'"x"', b"{'name': 1}", b'{"name": }', b"\xff\xfe{}",
                      b"\0", b'{"name": "\xff\xfe"}', b'{"name": "\xed\xa0\x80"}',

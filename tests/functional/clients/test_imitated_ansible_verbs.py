@@ -5,7 +5,7 @@ the second changes nothing."""
 from support.ansible_verbs import Failed, Verbs
 from support.case import NodeTest
 from support.client import SSH_KEY
-from support.cluster import AGAINST, core, gate, wait_for
+from support.cluster import AGAINST, gate, wait_for
 
 pytestmark = gate
 
@@ -61,7 +61,6 @@ class Ansible(NodeTest):
             self.assertEqual((True, False), (found["provide_dhcp"], found["provide_nat"]))
         self.assertTrue(self.verbs.network_absent(net))
 
-    @core
     def test_an_instance_comes_changes_and_goes(self):
         net = self.client.call("POST", "/networks", {"name": "tasks", "netblock": "10.0.3.0/24",
                                                      "provide_nat": False})["uuid"]

@@ -4,7 +4,7 @@ it, and a plain HTTP library."""
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import core, gate, wait_for
+from support.cluster import gate, wait_for
 
 pytestmark = gate
 # The types that the Go client expects. It refuses any other type, and reads null as zero.
@@ -61,7 +61,6 @@ class GoClient(NodeTest):
         return wait_for(lambda: (view := self.call("GET", path))["state"] == state and view, 60,
                         f"{path} is {state}", self.node.tail)
 
-    @core
     def test_a_plan_is_applied_and_destroyed(self):
         net = self.decode(NETWORK, self.call("POST", "/networks", {
             "name": "planned", "netblock": "10.0.0.0/24", "provide_dhcp": True,

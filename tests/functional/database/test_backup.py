@@ -10,7 +10,7 @@ import pty
 import subprocess
 
 from support import disk_images
-from support.cluster import Node, cluster, core, slow, wait_for
+from support.cluster import Node, cluster, slow, wait_for
 from support.galera import Load
 from support.manual import commands
 from support.three_nodes import ThreeNodes
@@ -125,7 +125,6 @@ class Backup(ThreeNodes):
             self.assertEqual(status, answer.status, (space, key))
         self.assertEqual(["system", "friend"], self.admin.call("GET", "/auth/namespaces/team")["trust"]["full"])
 
-    @core
     def test_a_lost_database_is_restored_and_the_nodes_go_on_where_it_was(self):
         first, second = self.nodes
         self.grant_access()
@@ -368,7 +367,6 @@ class Backup(ThreeNodes):
             except OSError:
                 continue
 
-    @core
     def test_it_goes_to_nobody_who_may_not_have_it(self):
         first = self.nodes[0]
         old = os.umask(0)

@@ -8,10 +8,9 @@ import signal
 import uuid
 
 from support import disk_images
-from support.cluster import ci, cluster, core, gate, wait_for
+from support.cluster import cluster, gate, wait_for
 from support.three_nodes import ThreeNodes
 
-pytestmark = gate
 BOX = {"name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}
 FRONT = {"name": "front", "netblock": "10.47.0.0/24"}
 
@@ -60,7 +59,6 @@ class Changes(ThreeNodes):
         self.client.call("POST", "/label/ci", {"blob_uuid": blob})
         return blob
 
-    @core
     def test_a_name_and_an_image_are_enough_also_at_the_same_time(self):
         short = {"name": "box", "image": self.image}
         self.assertIn("node", self.client.call("POST", "/instances", {**short, "dry_run": True}))
@@ -84,6 +82,7 @@ class Changes(ThreeNodes):
         self.assertEqual({"cpus": 1, "memory": 1024, "spare_disk": 8, "disk": box["disk_spec"],
                           "network": [{"network_uuid": "default"}]}, group["instance"])
 
+    @gate
     def test_the_agent_is_chosen_once_and_an_unset_field_matches_either_choice(self):
         self.assertEqual((400, "invalid", "agent"), self.refusal(
             self.client.request("POST", "/instances", {**BOX, "agent": True, "side_channels": []})))
@@ -105,7 +104,6 @@ class Changes(ThreeNodes):
         self.assertEqual((409, "must_replace", "instance.agent"), self.refusal(
             self.put({"name": "web", "instance": {**member, "agent": False}}, "/groups/web")))
 
-    @core
     def test_a_dry_run_finds_what_the_real_call_finds(self):
         self.client.call("POST", "/networks", FRONT)
         fixed = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.0.9"}], "ports": [{"port": 80}]}
@@ -122,6 +120,7 @@ class Changes(ThreeNodes):
                     self.assertEqual(expected, self.refusal(answer))
         self.assertEqual(["box"], [one["name"] for one in self.client.call("GET", "/instances")])
 
+    @gate
     def test_a_deleted_network_is_not_found_by_its_uuid(self):
         gone = self.client.call("POST", "/networks", FRONT)["uuid"]
         self.client.call("DELETE", f"/networks/{gone}")
@@ -138,7 +137,6 @@ class Changes(ThreeNodes):
                 field = "instance." * ("instance" in request) + "network[0].network_uuid"
                 self.assertEqual((404, "not_found", field), self.refusal(self.client.request(method, path, request)))
 
-    @core
     def test_changes_in_place_and_a_replacement_keep_addresses_and_restrictions(self):
         for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
             self.client.call("POST", "/networks", network)
@@ -164,7 +162,6 @@ class Changes(ThreeNodes):
         self.assertEqual([22], moved["interfaces"][1]["open_ports"])
         self.assertEqual([], self.client.call("GET", "/networks/front/interfaces"))
 
-    @ci
     def test_a_restriction_moves_with_the_float_to_an_interface_that_had_none(self):
         for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
             self.client.call("POST", "/networks", network)
@@ -173,6 +170,7 @@ class Changes(ThreeNodes):
         change = self.put({**BOX, "network": [{**back, "float": True}], "replace": True}).json
         self.assertEqual([22], self.client.wait(change["uuid"], "created")["interfaces"][0]["open_ports"])
 
+    @gate
     def test_only_a_rebuild_follows_a_name_that_has_moved(self):
         first = self.set_label(disk_images.qcow2("2M"))
         request = {**BOX, "disk": [{"base": "label:ci"}]}
@@ -183,6 +181,7 @@ class Changes(ThreeNodes):
         rebuilt = self.client.wait(self.client.insist("POST", "/instances/box/rebuild").json["uuid"], "created")
         self.assertEqual([first, second], [one["disks"][0]["blob_uuid"] for one in (replaced, rebuilt)])
 
+    @gate
     def test_the_successor_of_a_stopped_guest_stays_although_another_node_has_more_room(self):
         node = self.create(BOX)["node"]
         self.create({**BOX, "name": "neighbour", "cpus": 8, "placed_on": node})
@@ -190,7 +189,6 @@ class Changes(ThreeNodes):
         change = self.put({**BOX, "memory": 65, "replace": True}).json
         self.assertEqual(node, self.client.wait(change["uuid"], "created")["node"])
 
-    @ci
     def test_an_answer_that_is_sent_back_does_not_cost_the_disks(self):
         self.client.call("POST", "/networks", FRONT)
         shown = {**self.create({**BOX, "network": [{"network_uuid": "front"}]}), "replace": True}
@@ -198,12 +196,12 @@ class Changes(ThreeNodes):
         for field in ("disk_spec", "interfaces"):
             self.assertIn("is a response field", self.put({**BOX, "replace": True, field: shown[field]}).error)
 
+    @gate
     def test_a_mistyped_address_is_called_so(self):
         self.client.call("POST", "/networks", FRONT)
         request = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.5"}]}
         self.assertIn("10.47.5 is not an IPv4 address", self.client.refused(400, "POST", "/instances", request))
 
-    @ci
     def test_on_another_node_the_successor_waits_for_the_old_guest(self):
         here, there = self.nodes
         old = self.create({**BOX, "placed_on": there.name})
@@ -221,7 +219,6 @@ class Changes(ThreeNodes):
         wait_for(lambda: not there.folder(old["uuid"]).exists(), 30, "the old disks have left")
         self.assertIn(old["uuid"], there.kept())
 
-    @ci
     def test_the_old_disks_go_to_lost_found_if_the_successor_fails(self):
         node = self.nodes[0]
         old = self.create({**BOX, "placed_on": node.name})
@@ -234,7 +231,6 @@ class Changes(ThreeNodes):
         wait_for(lambda: old["uuid"] in (listed := node.tool("lost-found", "--json").stdout) and "successor" in listed,
                  30, "the old disks are in lost-found", lambda: node.tool("lost-found", "--json").stdout)
 
-    @ci
     def test_a_replacement_without_space_for_both_needs_purge(self):
         node = self.nodes[0]
         limit = self.admin.call("GET", f"/nodes/{node.name}")["limit"]["disk_gb"]
@@ -250,6 +246,7 @@ class Changes(ThreeNodes):
         self.assertNotIn(old["uuid"], node.kept())
         self.assertFalse(node.folder(old["uuid"]).exists())
 
+    @gate
     def test_a_group_changes_the_metadata_of_its_members_in_place(self):
         request = {"name": "web", "instance": {"cpus": 1, "memory": 64, "disk": [{"size": 1}], "metadata": {"a": "b"}}}
         self.client.call("POST", "/groups", request)
@@ -262,7 +259,6 @@ class Changes(ThreeNodes):
         request["instance"]["cpus"] = 2
         self.assertEqual((409, "must_replace", "instance.cpus"), self.refusal(self.put(request, "/groups/web")))
 
-    @ci
     def test_steps_are_tried_together_and_only_on_the_callers_objects(self):
         old = self.create(BOX)
         self.admin.call("PUT", f"/auth/namespaces/{self.namespace}/limits", {"instances": 1})
@@ -278,7 +274,6 @@ class Changes(ThreeNodes):
         self.nodes[0].client("stranger", "secret").refused(404, "POST", "/dry-run", {"steps": steps[2:]})
         self.assertEqual(([old], []), (self.client.call("GET", "/instances"), self.client.call("GET", "/networks")))
 
-    @ci
     def test_whoever_asks_for_a_dry_run_never_gets_the_real_call(self):
         box = self.create(BOX)
         for method, path, body in (("POST", "/instances/box/rebuild?dry_run=true", {}),
@@ -291,6 +286,7 @@ class Changes(ThreeNodes):
         self.assertEqual((box["uuid"], "created", {}), (now["uuid"], now["state"], now["metadata"]))
         self.assertEqual([], self.client.call("GET", "/networks"))
 
+    @gate
     def test_a_refusal_names_the_field(self):
         self.create(BOX)
         # Only the tags of an instance must be a list.
@@ -304,6 +300,7 @@ class Changes(ThreeNodes):
             with self.subTest(body):
                 self.assertEqual(expected, self.refusal(self.client.request(method, path, body)))
 
+    @gate
     def test_the_members_of_a_group_must_fit_and_its_health_check_has_a_default(self):
         group = {"name": "web", "keep": 0, "instance": {**BOX, "name": None}}
         self.admin.call("PUT", f"/auth/namespaces/{self.namespace}/limits", {"cpus": 2})

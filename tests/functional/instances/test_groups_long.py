@@ -5,7 +5,7 @@ import os
 import random
 import time
 
-from support.cluster import LONG, Node, alone, slow, wait_for
+from support.cluster import LONG, Node, alone, seeded, slow, wait_for
 from support.group_nodes import GroupNodes
 from support.times import measured
 
@@ -77,6 +77,7 @@ class Herd(GroupNodes):
         """The UUIDs of all instances, also of deleted ones."""
         return {uuid for uuid, in self.bed.sql(self.database, "SELECT uuid FROM instances")}
 
+    @seeded
     def test_a_maker_that_is_killed_makes_none_too_many(self):
         chance = random.Random(SEED)
         keep = 4

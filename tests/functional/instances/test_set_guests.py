@@ -14,7 +14,7 @@ import tempfile
 from instances import test_nvram, test_set, test_windows
 from support import live_disks
 from support.case import guest
-from support.cluster import BOOT, ROOT, Node, cluster, gate, slow, wait_for
+from support.cluster import BOOT, ROOT, Node, cluster, gate, seeded, slow, wait_for
 from support.debian_case import DebianTest
 from support.sf_program import REFUSED
 
@@ -185,6 +185,7 @@ class Kills(GuestCase):
         self.assertEqual(([uuid], None), (box["former_uuids"][-1:], box.get("restart")), step)
         self.check_scribbles(step)
 
+    @seeded
     def test_a_move_survives_a_kill_at_each_step(self) -> None:
         choices = random.Random(os.environ.get("SF_SEED", "1"))
         for step, is_of_source in STEPS:
