@@ -22,15 +22,7 @@ RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
 FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
 # The breaks of docs/changelog.md. Each is the beginning of "NAME: WORD".
-REMOVED = (*(f"POST /{owner}/{{ref}}/{alias}-ports:" for owner in ("instances", "groups")
-             for alias in ("public", "restricted")),
-           *(f"{name}: {field}" for name in ("POST /auth", "Session") for field in ("idempotency_key", "reasons")),
-           "sf artifact", "sf blob", "sf label", "sf instance vdiconsole:",
-           *(f"sf node {verb}:" for verb in ("locks", "processes", "resources", "cpuhogs")),
-           *(f"sf instance snapshot: {flag}" for flag in ("-l", "--label", "-d", "--device", "--thin", "--name",
-                                                          "--delete-snapshot-after-label")),
-           *(f"sf instance rebuild: {flag}" for flag in ("--snapshot", "--disk-size", "-p", "--placement")),
-           "sf instance snapshots: --named", "sf instance restore: --snapshot")
+REMOVED: tuple[str, ...] = ()
 NAMED = r"#/components/schemas/(\w+)"
 VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns", "/instances/kept/ports", "/networks/apart",
          "/auth/namespaces/timed", "/instances/timed%2Ftimed")
@@ -215,7 +207,7 @@ class Released(unittest.TestCase):
 
     def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
         """A member has the digest of its group's request, so one new default in a request would replace them all."""
-        for commit in ("11500d1", "6629ef9", "57e6b11d", "b8dc2f5a", PREVIOUS):
+        for commit in ("11500d1", "6629ef9", "57e6b11d", "b8dc2f5a", "9dfdefdf", PREVIOUS):
             with self.subTest(commit):
                 lab = json.loads((RELEASED / f"{commit}.json").read_text())["lab"]
                 self.assert_unchanged(self.node(f"lab_{commit}"), lab)

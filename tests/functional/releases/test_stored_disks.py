@@ -1,103 +1,45 @@
 # SPDX-License-Identifier: Apache-2.0
 """The disks and snapshots that a release has left in its STORAGE_PATH still have their contents.
 
-Each archive in released/ has that directory, with a backup of the database. A build of the commit in its name made it:
-
-    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD pytest -k Recording tests/functional/releases/test_stored_disks.py
+Each archive in released/ is from the commit in its name, and has a backup of the database. See test_record_disks.py.
 """
 
 import json
 import pathlib
+import re
 import subprocess
-import tarfile
 import tempfile
 import unittest
 
-from releases.test_released import RECORD, RELEASED, apply, assert_has
-from support import disk_images
-from support.cluster import Node, cluster, gate, wait_for
-from support.live_disks import CLUSTER, run_io
+from releases.test_record_disks import DATA_BYTES, HOSTS, MARKS, OFFICE, PERSON, PORT, PREFIX, SAVED
+from releases.test_released import RELEASED, assert_has
+from support.cluster import Node, cluster, wait_for
+from support.live_disks import CLUSTER
 from support.sf_program import SfCommands
-from support.sso_case import SsoTest
 
-NAME, PORT, STORAGE = "stored-3", 17350, "/srv/stored-3"
-DATA_BYTES = 64 * CLUSTER
-# The byte with which the data of each disk begins.
-MARKS = {"full": 1, "first": 2, "second": 3, "unsaved": 4, "replaced": 5, "expired": 6}
-PERSON = "ann@example.edu"
-YEARS = 9 * 365 * 86400  # Nothing may expire while releases still open the archive.
-LAB = {"name": "course", "delete_after": f"{YEARS}s",
-       "instances": [{"name": "desk", "cpus": 1, "memory": 64, "disk": [{"size": 1}],
-                      "snapshots": {"every": "7d", "keep": 2}}]}
-VIEWS = ("/lab-deadlines", "/auth/sso", "/auth/namespaces/ann/key-history", "/instances/db/named-snapshots")
+STORAGE = f"/srv/{PREFIX}-3"
 
 
-@gate
-@unittest.skipUnless(RECORD, "SF_RECORD names the release to record")
-class Recording(SsoTest):
-    prefix, port, hosts = "stored", PORT, ("h3",)
-
-    def write(self, name: str, mark: str, size: int = CLUSTER) -> None:
-        node, = self.nodes
-        run_io(node, node.domain(self.admin.show(name)["uuid"]), "vda", f"write -q -P {MARKS[mark]} {CLUSTER} {size}")
-
-    def create(self, name: str, mark: str) -> str:
-        image = cluster().images.offer("/stored/image", disk_images.raw())
-        uuid = self.admin.wait(self.admin.create(name, disk=[{"base": image, "size": 1}])["uuid"], "created")["uuid"]
-        self.write(name, mark, DATA_BYTES)
-        return uuid
-
-    def take_series(self) -> None:
-        self.create("db", "full")
-        for name in ("full", "first", "second"):
-            self.write("db", name)
-            taken = self.admin.take_named_snapshot("db", name)
-            self.assertEqual(name != "full", taken["base_size"] > 0, taken)
-        self.write("db", "unsaved")
-
-    def postpone_expiry(self, node: Node) -> None:
-        self.bed.sql(self.database, f"UPDATE instances SET undo_until = undo_until + {YEARS} WHERE undo_until > 0")
-        for path in node.storage.glob("lost-found/*/lost.json"):
-            record = json.loads(path.read_text())
-            if "undo_until" in record:
-                path.write_text(json.dumps({**record, "undo_until": record["undo_until"] + YEARS}))
-
-    def test_record(self) -> None:
-        node, = self.nodes
-        self.take_series()
-        replaced = self.create("rebuilt", "replaced")
-        self.admin.wait(self.admin.call("POST", "/instances/rebuilt/rebuild", {})["uuid"], "created")
-        expired = self.create("expired", "expired")
-        self.admin.call("POST", "/instances/expired/deleteafter", {"delete_after": 1})
-        wait_for(lambda: node.set_aside() == {replaced: True, expired: False}, 60, "both disks are kept", node.tail)
-        apply(node, LAB, "--async", "block")
-        self.person(PERSON, self.invite(PERSON, "ann"))
-        for name in ("db", "rebuilt", "desk"):
-            self.admin.call("POST", f"/instances/{name}/poweroff")
-        views = {path: self.admin.call("GET", path) for path in VIEWS}
-        node.stop()
-
-        self.postpone_expiry(node)
-        node.tool("backup", f"{STORAGE}/backup")
-        (node.storage / "views.json").write_text(json.dumps(views))
-        with tarfile.open(RELEASED / f"{RECORD}.tar.xz", "w:xz") as archive:
-            archive.add(node.storage, ".")
-
-
-@unittest.skipIf(RECORD, "it would use the build that is being recorded")
-class StoredBy9dfdefdf(SfCommands, unittest.TestCase):
+class StoredByAnyRelease(SfCommands):
     maxDiff = None
+    hosts: tuple[str, ...]
+
+    @classmethod
+    def unpack(cls) -> None:
+        raise NotImplementedError
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.node = Node(cluster().bed, "h3", name=NAME, database="sf_stored", storage=STORAGE, port=PORT)
-        cluster().nodes.append(cls.node)
-        cls.node.storage.mkdir()
-        subprocess.run(["tar", "-C", cls.node.storage, "-xf", RELEASED / "9dfdefdf.tar.xz"], check=True)
-        (cls.node.storage / "node_ip").unlink()  # The node would wait for its old address.
+        cls.nodes = [Node(cluster().bed, host, name=f"{PREFIX}-{host[1:]}", database=f"sf_{cls.__name__}",
+                          storage=f"/srv/{PREFIX}-{host[1:]}", port=PORT) for host in cls.hosts]
+        cluster().nodes += cls.nodes
+        cls.node = cls.nodes[0]
+        cls.unpack()
         cls.views = json.loads((cls.node.storage / "views.json").read_text())
         cls.node.tool("restore", f"{STORAGE}/backup").check_returncode()
-        cls.node.start()
+        for node in cls.nodes:
+            (node.storage / "node_ip").unlink()  # The node would wait for its old address.
+            node.start()
         cls.client = cls.node.client()
         cls.opened = {path: cls.client.call("GET", path) for path in cls.views}
 
@@ -105,13 +47,16 @@ class StoredBy9dfdefdf(SfCommands, unittest.TestCase):
     def tearDownClass(cls) -> None:
         for uuid in cls.client.call("DELETE", "/instances", {"confirm": True, "namespace": "system"}):
             cls.client.wait(uuid, "deleted")
-        cls.node.stop()
+        for node in cls.nodes:
+            node.stop()
+            node.tool("clear-host")
+            subprocess.run(["rm", "-rf", node.storage], check=True)
 
-    def assert_marked(self, disk: pathlib.Path | str, mark: str, rest: str) -> None:
+    def assert_marked(self, disk: pathlib.Path | str, mark: str, rest: str, host: str = "h3") -> None:
         """The first cluster of the data has `mark`, and the others have `rest`."""
         reads = ("-c", f"read -q -P {MARKS[mark]} {CLUSTER} {CLUSTER}",
                  "-c", f"read -q -P {MARKS[rest]} {2 * CLUSTER} {DATA_BYTES - CLUSTER}")
-        self.assertEqual("", self.node.bed.run("h3", "qemu-io", "-r", "-U", *reads, str(disk)))
+        self.assertEqual("", self.node.bed.run(host, "qemu-io", "-r", "-U", *reads, str(disk)))
 
     def assert_snapshot(self, name: str, mark: str) -> None:
         with tempfile.TemporaryDirectory(dir=self.node.storage.parent) as folder:
@@ -149,6 +94,21 @@ class StoredBy9dfdefdf(SfCommands, unittest.TestCase):
         schedule = self.client.show("desk")["snapshots"]
         self.assertEqual((7 * 86400, 2), (schedule["every"], schedule["keep"]))
 
+    def test_the_deadline_of_a_lab_a_person_and_the_list_of_snapshots_are_as_they_were(self) -> None:
+        self.assertIn(PERSON, json.dumps(self.views["/auth/namespaces/ann/key-history"]))
+        self.assertIn("course", json.dumps(self.views["/lab-deadlines"]))
+        assert_has(self, self.views, self.opened)
+        self.assertEqual(2, self.client.show("desk")["snapshots"]["keep"])
+
+
+class StoredBy9dfdefdf(StoredByAnyRelease, unittest.TestCase):
+    hosts = ("h3",)
+
+    @classmethod
+    def unpack(cls) -> None:
+        cls.node.storage.mkdir()
+        subprocess.run(["tar", "-C", cls.node.storage, "-xf", RELEASED / "9dfdefdf.tar.xz"], check=True)
+
     def test_the_expired_instance_is_restored_from_its_entry_in_lost_found(self) -> None:
         kept, = wait_for(lambda: self.client.call("GET", "/kept-disks", {"instance": "expired"}), 30, "it is listed",
                          self.node.tail)
@@ -157,8 +117,64 @@ class StoredBy9dfdefdf(SfCommands, unittest.TestCase):
         self.assert_marked(f"{STORAGE}/instances/{uuid}/disk0.qcow2", "expired", "expired")
         wait_for(lambda: not self.node.set_aside(), 30, "the entry for the undo has moved as well", self.node.tail)
 
-    def test_the_deadline_of_a_lab_a_person_and_the_list_of_snapshots_are_as_they_were(self) -> None:
-        self.assertIn(PERSON, json.dumps(self.views["/auth/namespaces/ann/key-history"]))
-        self.assertIn("course", json.dumps(self.views["/lab-deadlines"]))
-        assert_has(self, self.views, self.opened)
-        self.assertEqual(2, self.client.show("desk")["snapshots"]["keep"])
+
+class StoredByE84c7aec(StoredByAnyRelease, unittest.TestCase):
+    hosts = HOSTS
+
+    @classmethod
+    def unpack(cls) -> None:
+        for node, name in (*((node, node.name) for node in cls.nodes), (cls.node, pathlib.Path(SAVED).name)):
+            subprocess.run(["tar", "-C", node.storage.parent, "-xf", RELEASED / "e84c7aec.tar.xz", name], check=True)
+
+    def settled(self, ref: str) -> dict:
+        instance = self.client.call("GET", f"/instances/{ref}?wait=100")
+        self.assertEqual("created", instance["state"], instance)
+        return instance
+
+    def assert_disk(self, ref: str, mark: str, rest: str = "") -> None:
+        instance = self.settled(ref)
+        node, = (one for one in self.nodes if one.name == instance["node"])
+        self.assert_marked(f"/srv/{node.name}/instances/{instance['uuid']}/disk0.qcow2", mark, rest or mark, node.host)
+
+    def test_the_deleted_instance_returns_with_its_disks_and_without_the_port_that_was_closed(self) -> None:
+        for source in ("--undo", "open"):
+            self.sf("--async", "block", "instance", "restore", "deleted", source)
+            self.assert_disk("deleted", "deleted")
+            instance = self.client.show("deleted")
+            self.assertEqual(([{"port": 22, "to": 22, "from": [OFFICE]}], 5),
+                             (instance["interfaces"][0]["published"], instance["snapshots"]["keep"]))
+            self.client.delete(instance["uuid"])
+
+    def test_each_former_uuid_finds_the_resized_and_renamed_instance(self) -> None:
+        uuids = json.loads((self.node.storage / "uuids.json").read_text())
+        self.assertEqual(4, len(set(uuids)))
+        for ref in (*uuids, f"current:{uuids[0]}"):
+            instance = self.client.show(ref)
+            self.assertEqual(("renamed", 2, 128, 2),
+                             (instance["name"], instance["cpus"], instance["memory"], len(instance["disks"])))
+        self.client.insist("POST", "/instances/renamed/poweron")
+        self.assert_disk("renamed", "resized")
+
+    def test_the_moved_instance_has_its_disks_and_those_that_the_move_has_left(self) -> None:
+        self.assertEqual(self.nodes[1].name, self.client.show("moved")["node"])
+        self.assert_disk("moved", "moved", "left")
+        left, = self.client.call("GET", "/kept-disks", {"instance": "moved"})
+        self.assertRegex(left["name"], "^moved-")
+        self.client.call("POST", f"/kept-disks/{left['uuid']}/clone", {"name": "copy"})
+        self.assert_disk("copy", "left")
+
+    def test_a_committed_move_and_a_resize_that_was_under_way_lose_nothing(self) -> None:
+        self.assertEqual(self.nodes[1].name, self.settled("committed")["node"])
+        for name in ("committed", "pending"):
+            self.assert_disk(name, name)
+
+    def test_the_backup_directory_has_a_difference_with_its_bases(self) -> None:
+        listed = self.node.tool("backup", "--list", SAVED).stdout
+        rows = re.search(r"(?m)^.* snapshot +db/second .*\n(.* base .*\n)+", listed)[0].splitlines()
+        self.assertEqual(3, len(rows), listed)
+        with tempfile.TemporaryDirectory(dir=self.node.storage.parent) as folder:
+            inside = f"/srv/{pathlib.Path(folder).name}"
+            names = ["thin.qcow2", *(re.search(r" base +(\S+)", row)[1] for row in rows[1:])]
+            for name, row in zip(names, rows):
+                self.node.bed.run("h3", "cp", row.split()[-1], f"{inside}/{name}")
+            self.assert_marked(f"{inside}/thin.qcow2", "second", "full")

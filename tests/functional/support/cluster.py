@@ -42,7 +42,7 @@ if AGAINST and not SF.exists():
     SF = pathlib.Path("/usr/bin/sf")
 GUESTS = ROOT / "build/guests"
 HOSTS = ROOT / "tests/hosts/hosts"
-PREVIOUS = "9dfdefdf"  # the commit of the previous release
+PREVIOUS = "e84c7aec"  # the commit of the previous release
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
 RACE_SEED = os.environ.get("SF_RACE_SEED")  # With it, daemons delay commits and reads, and drop hints.
 FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
