@@ -316,7 +316,7 @@ stage_bench() {
     [[ -x tests/bench/$name || -x tests/bench/$name.py ]] || { echo "there is no suite '$name'"; return 1; }
   done
   run_pytest tests/bench/gossip_goals_test.py
-  build release deb bench sim_tests host_tests
+  build release deb bench
   [ -z "$beside" ] || build_beside
   tests/guests/tiny
   tests/guests/debian
@@ -345,7 +345,7 @@ build_beside() {
   rm -rf "$there" && mkdir -p "$there"
   git -c safe.directory='*' archive "$beside" | tar -x -C "$there"
   (cd "$there" && CCACHE_BASEDIR=$PWD cmake --preset release >/dev/null &&
-    CCACHE_BASEDIR=$PWD cmake --build --preset release --parallel "$jobs" --target deb bench sim_tests host_tests)
+    CCACHE_BASEDIR=$PWD cmake --build --preset release --parallel "$jobs" --target deb bench)
 }
 
 # Fuzzes every decoder of untrusted data, $jobs at a time. build/fuzz/corpus keeps useful inputs for the next

@@ -20,7 +20,4 @@ else()
   target_link_libraries(gossip_adapter PRIVATE sf_gossip_transport PkgConfig::UV)
 endif()
 
-add_executable(bench_meshes EXCLUDE_FROM_ALL meshes.cc)
-target_link_libraries(bench_meshes PRIVATE sf_net PkgConfig::NETLINK)
-
-add_custom_target(bench DEPENDS sf-node bench_floor bench_idle gossip_adapter bench_meshes)
+add_custom_target(bench DEPENDS sf-node bench_floor bench_idle gossip_adapter)

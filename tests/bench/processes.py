@@ -30,12 +30,6 @@ class Memory:
         return self.sum("Private_Clean") + self.sum("Private_Dirty")
 
 
-def memory_of_programs(bed, host, *names):
-    """The memory of all processes on a host that run one of these programs."""
-    script = 'for pid in $(pidof "$@"); do cat /proc/$pid/smaps_rollup; done'
-    return Memory(bed.run(host, "sh", "-c", script, "sh", *names))
-
-
 def memory_of(*pids):
     return Memory(*(pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="ascii")
                     for pid in pids))

@@ -6,7 +6,6 @@
 
 #include "tests/catch.h"
 #include "tests/host/counters.h"
-#include "tests/host/measured.h"
 #include "tests/waiting.h"
 
 namespace {
@@ -216,7 +215,7 @@ TEST_CASE("Database: after a lost connection, a query is sent again, but no othe
 }
 
 TEST_CASE("Database: calls wait for a server that is away, but not longer than their patience",
-          "[host][alone][measured]") {
+          "[host][alone]") {
   Counters database(Fresh(1s));
   SharedMariaDb().Stop();
   const auto results = Race(4, [&](int) {
@@ -231,8 +230,7 @@ TEST_CASE("Database: calls wait for a server that is away, but not longer than t
   }
   SharedMariaDb().Start();
   const int attempts = Figure(database, "connect_seconds_count");
-  CHECK(sf::test::Measured("the first statement after an outage", 500ms,
-                           [&] { return database.Execute(kIncrement, "a"); }));
+  CHECK(database.Execute(kIncrement, "a"));
   CHECK(Figure(database, "connect_seconds_count") == attempts + 1);
   CHECK(database.Value("a") == 1);
 }

@@ -18,7 +18,6 @@
 #include "node/base/file_descriptor.h"
 #include "services_bed.h"
 #include "tests/catch.h"
-#include "tests/host/measured.h"
 #include "tests/host/nftables_calls.h"
 #include "tests/waiting.h"
 
@@ -362,8 +361,7 @@ TEST_CASE("GuestNics: foreign links and the table of another cluster are not cha
   });
 }
 
-TEST_CASE("GuestNics: two hundred NICs are created and compared with few calls",
-          "[host][slow][measured]") {
+TEST_CASE("GuestNics: two hundred NICs are created and compared with few calls", "[host][slow]") {
   InNewMesh([] {
     const sf::Templates templates = sf::Templates::Load({}).value();
     GuestNics nics(kCluster, templates);
@@ -377,15 +375,12 @@ TEST_CASE("GuestNics: two hundred NICs are created and compared with few calls",
       REQUIRE(work());
       return sf::test::NftablesCalls() - before;
     };
-    const int made = sf::test::Measured("200 NICs are made", std::chrono::seconds(10),
-                                        [&] { return calls([&] { return nics.Make(all); }); });
+    const int made = calls([&] { return nics.Make(all); });
     CHECK(made > 0);
     CHECK(made <= 5);
     const int one = calls([&] { return nics.Make({&all[7], 1}); });
-    const int kept = sf::test::Measured("200 NICs are compared", std::chrono::seconds(2), [&] {
-      const auto present = nics.Read().value();
-      return calls([&] { return nics.Keep(all, present); });
-    });
+    const auto present = nics.Read().value();
+    const int kept = calls([&] { return nics.Keep(all, present); });
     CHECK(kept == one);
     CHECK(calls([&] { return nics.Keep({}, nics.Read().value()); }) <= 10);
   });

@@ -7,7 +7,6 @@
 #include "node/base/request_scope.h"
 #include "node/store/metadata.h"
 #include "tests/catch.h"
-#include "tests/host/measured.h"
 #include "tests/host/test_store.h"
 
 namespace {
@@ -372,8 +371,7 @@ TEST_CASE("InstanceStore: old deleted instances are removed", "[host]") {
   CHECK(store.Count("SELECT COUNT(*) FROM instance_disks WHERE instance_uuid = ?", old) == 0);
 }
 
-TEST_CASE("InstanceStore: a thousand instances are listed with few statements",
-          "[host][slow][measured]") {
+TEST_CASE("InstanceStore: a thousand instances are listed with few statements", "[host][slow]") {
   TestStore store;
   REQUIRE(store.database.Transaction<void>([&](store::Session& session) -> Result<void> {
     const Instance sample = store.Wanted();
@@ -400,9 +398,7 @@ TEST_CASE("InstanceStore: a thousand instances are listed with few statements",
   };
   const auto rows = rows_read();
   const auto statements = store.database.statements();
-  const auto listed =
-      sf::test::Measured("the store lists 1,000 instances", std::chrono::milliseconds(500),
-                         [&] { return store.instances.List({.node = store.n1}); });
+  const auto listed = store.instances.List({.node = store.n1});
   CHECK(store.database.statements() - statements <= 10);
   CHECK(rows_read() - rows < 50'000);  // A scan for each instance would read a million.
   REQUIRE(listed);

@@ -85,7 +85,6 @@ def prepare(node, watcher, storage):
 
 
 def watch(node, watcher, address):
-    """Returns the seconds within which 99 % of the reads were answered."""
     url = f"https://{address}:13000"
     before = services(node, watcher, url)
     check("it serves the networks", before[0].get("shakenfist_network_services_serving") == "1" and before[1], before)
@@ -109,4 +108,3 @@ def watch(node, watcher, address):
     after = services(node, watcher, url)
     check("the network services have stayed", after == before, f"{before}\n{after}")
     check("the guests had most of the processor time", share > 0.5, share)
-    return p99

@@ -16,13 +16,10 @@ import unittest
 from support import stand_ins
 from support.client import SANITIZED, patience
 from support.cluster import SUPPORT, alone, cluster, gate, slow, wait_for
-from support.times import report, timed, within
+from support.times import timed, within
 
 pytestmark = gate
 MEMORY = (4000 if SANITIZED else 500) << 10  # KiB, for the daemon at any time
-# The aim in seconds for 99 of 100 calls. In a flood of connections, the kernel's backlog may be full.
-# A client then tries again after one second, and after three.
-AIM = 5
 MEGABYTE = 1 << 20
 
 
@@ -119,7 +116,6 @@ class Limits(unittest.TestCase):
         print(f"\n  {what}: others had {len(waits)} answers, p50 {waits[len(waits) // 2] * 1000:.0f} ms,"
               f" p99 {slowest * 1000:.0f} ms; memory {peaks[0] // 1024} MiB, at most "
               f"{max(peaks) // 1024} MiB", flush=True)
-        report(f"p99 of another client in a flood: {what}", slowest, AIM)
         if not SANITIZED:
             self.assertLess(slowest, float("inf"), "1 of 100 calls or more have failed")
         self.assertLess(max(peaks), MEMORY)

@@ -11,7 +11,6 @@ import subprocess
 from support.case import guest
 from support.cluster import gate, slow, wait_for
 from support.run_case import FAILED, RunTest, without_waits
-from support.times import measured
 
 pytestmark = gate
 
@@ -218,8 +217,7 @@ class Inventory(ShellTest):
             self.assertEqual(0, self.shell(
                 f"""sf instance create mute{number} {self.empty} --memory 128 -m 'tags=["größe-1"]'""")[0])
         before = self.lists()
-        with measured("sf inventory with three silent guests", aim=29):
-            status, said = self.shell("sf inventory")
+        status, said = self.shell("sf inventory")
         self.assertLessEqual(self.lists() - before, self.POLLS, "it has waited for each guest in turn")
         self.assertEqual((0, 3), (status, said.count("has not reported its SSH host keys")))
         self.assertIn("größe_1", said)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The past jobs of other tenants do not make a job cost more. tests/bench/farm measures the same at full size."""
+"""The past jobs of other tenants do not make a job cost more."""
 
 import collections
 import pathlib

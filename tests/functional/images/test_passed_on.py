@@ -7,11 +7,9 @@ import unittest
 
 from support import disk_images
 from support.cluster import LONG, Bed, Node, alone, slow, wait_for
-from support.times import measured
 
 COUNT = 20 if LONG else 5
 MEGABYTES = 50
-LINE = 12.5  # MB a second
 
 
 @slow
@@ -46,11 +44,10 @@ class PassedOn(unittest.TestCase):
         client = self.nodes[0].client()
         client.create("first", url, placed_on=self.nodes[0].name)
         wait_for(lambda: "image fetched" in self.nodes[0].log.read_text(), 60, "the first node has it", self.nodes[0].tail)
-        with measured(f"{COUNT} nodes have an image of {MEGABYTES} MB", aim=2.5 * MEGABYTES / LINE):
-            for node in self.nodes[1:]:
-                client.create(f"on-{node.name}", url, placed_on=node.name)
-            for node in self.nodes[1:]:
-                wait_for(lambda: "image copied" in node.log.read_text(), 120, f"{node.name} has it", node.tail)
+        for node in self.nodes[1:]:
+            client.create(f"on-{node.name}", url, placed_on=node.name)
+        for node in self.nodes[1:]:
+            wait_for(lambda: "image copied" in node.log.read_text(), 120, f"{node.name} has it", node.tail)
         logs = "".join(node.log.read_text() for node in self.nodes)
         givers = re.findall(r"image copied sha256=.*node=(\S+)", logs)
         self.assertEqual((1, COUNT - 1), (logs.count("image fetched url="), len(givers)))

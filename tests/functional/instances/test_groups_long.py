@@ -7,13 +7,10 @@ import time
 
 from support.cluster import LONG, Node, alone, seeded, slow, wait_for
 from support.group_nodes import GroupNodes
-from support.times import measured
 
 MEMBERS = 60 if LONG else 6
 KILLS = 100 if LONG else 3
 GRACE = 30
-# The aim is 30 s. Here, three hosts share the processors, and QEMU needs most of a second for each start.
-ELSEWHERE = GRACE + (30 if os.cpu_count() >= 4 else 45)
 SEED = 20261223
 
 
@@ -62,11 +59,10 @@ class Herd(GroupNodes):
             self.client.call("POST", f"/nodes/{other.name}/undrain")
         self.keep_role_from(lost)
         before = self.instances()
-        with measured(f"{members} members of a node {which} run elsewhere", aim=ELSEWHERE):
-            how(lost)
-            wait_for(lambda: lost.name not in {one["node"] for one in self.show()["members"]},
-                     GRACE + 60, "no member is left there", self.nodes[0].tail)
-            self.wait_complete()
+        how(lost)
+        wait_for(lambda: lost.name not in {one["node"] for one in self.show()["members"]},
+                 GRACE + 60, "no member is left there", self.nodes[0].tail)
+        self.wait_complete()
         self.assertEqual(members, sum(len(node.domains("--state-running")) for node in self.nodes[:2]))
         bring_back(lost)
         wait_for(lambda: not lost.domains(), 10, "nothing is left there", lost.tail)

@@ -7,7 +7,6 @@ import time
 from support.cluster import LONG, alone, slow, wait_for
 from support.oracle import wait_agreed
 from support.three_nodes import ThreeNodes
-from support.times import measured
 
 NETWORKS, TAKEOVER = (1000, 40) if LONG else (200, 15)
 WITH_NAT = 200  # of the first ones, every other: each needs a floating address
@@ -33,10 +32,9 @@ class ManyNetworks(ThreeNodes):
         self.wait_served(victim, networks, 60)
         others = [node for node in self.nodes if node is not victim]
         began, before = time.monotonic(), {node: self.statements(node) for node in others}
-        with measured(f"{NETWORKS} networks are served again after a power cut", aim=TAKEOVER):
-            self.bed.hosts("crash", victim.host)
-            successor = wait_for(lambda: next((node for node in others if self.serves(node, networks)), None),
-                                 TAKEOVER, "all networks are served again", home.tail)
+        self.bed.hosts("crash", victim.host)
+        successor = wait_for(lambda: next((node for node in others if self.serves(node, networks)), None),
+                             TAKEOVER, "all networks are served again", home.tail)
         sent = self.statements(successor) - before[successor] - AT_REST * (time.monotonic() - began)
         print(f"{sent:.0f} statements for the takeover,", end=" ", flush=True)
         with self.subTest("the successor sends no statement for each network"):

@@ -7,7 +7,7 @@ import time
 
 from support.cluster import ci, gate, wait_for
 from support.three_nodes import ThreeNodes
-from support.times import measured, timed, within
+from support.times import timed, within
 
 pytestmark = gate
 ALL_MACS = "00:00:00:00:00:00"
@@ -171,9 +171,8 @@ class Mesh(ThreeNodes):
         self.bed.hosts("restart", "h4")
         late = self.make("h4", "mesh-4")
         self.addCleanup(late.kill)
-        with measured("a new node starts and is in 50 meshes", aim=5):
-            late.start()
-            self.wait_mesh(vnis, [*self.nodes, late], 5)
+        late.start()
+        self.wait_mesh(vnis, [*self.nodes, late], 5)
         passes = wait_for(lambda: re.findall(r"(?m)meshes changed .*all=(\d+)$", late.log.read_text()), 5,
                           "it has logged its pass", late.tail)
         self.assertEqual({"50"}, set(passes), late.tail())

@@ -11,7 +11,7 @@ from support.client import DEADLINE
 from support.cluster import BOOT, SUPPORT, cluster, gate, slow, wait_for
 from support.mesh_watch import MeshWatch
 from support.three_nodes import ThreeNodes
-from support.times import report, timed, within
+from support.times import timed, within
 
 pytestmark = gate
 FLOOD = SUPPORT / "dhcp_flood.py"
@@ -153,7 +153,6 @@ class Services(ThreeNodes):
         memory = sum(map(int, self.bed.run(holder.host, "ps", "-o", "rss=", "-C", "dnsmasq").split()))
         print(f"{sent} questions; another network was silent for {silence:.1f} s, its servers had"
               f" {memory >> 10} MiB, the log {written >> 10} KiB", end=" ", flush=True)
-        report("the longest silence of a network while another one floods DHCP", silence, aim=3)
         self.assertGreater(sent, 1000)
         self.assertLess(memory >> 10, 100)
         self.assertLess(written >> 10, 3000)

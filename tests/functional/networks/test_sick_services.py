@@ -10,7 +10,6 @@ from support import stand_ins
 from support.client import DEADLINE
 from support.cluster import ROOT, Node, gate, slow, wait_for
 from support.three_nodes import ThreeNodes
-from support.times import report
 
 pytestmark = gate
 GATEWAY, ADDRESS = "10.9.0.1", "10.9.0.10"
@@ -181,12 +180,10 @@ class TwoNodes(ServedGuest):
         self.wait_successors(self.sick)
         self.wait_guest_is_served()
 
-    def wait_role_has_moved(self, fault: str) -> None:
-        began = time.monotonic()
+    def wait_role_has_moved(self) -> None:
         wait_for(lambda: self.healthy.services()["networks"] and self.healthy.figure("network_services_serving"), 60,
                  "the other node serves", self.sick.tail)
         self.wait_guest_is_served()
-        report(f"a takeover after {fault}", time.monotonic() - began, aim=60)
         leg = f"sf-leg-{self.network['vxid']:06x}"
         wait_for(lambda: leg not in self.bed.run(self.sick.host, "ip", "link"), 5, "only one node has the gateway")
 
@@ -194,7 +191,7 @@ class TwoNodes(ServedGuest):
         limits = resource.prlimit(self.sick.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(self.sick.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
         self.addCleanup(resource.prlimit, self.sick.pid, resource.RLIMIT_NOFILE, limits)
-        self.wait_role_has_moved("the daemon ran out of descriptors")
+        self.wait_role_has_moved()
         self.assertTrue(self.sick.running(), self.sick.tail())
 
     def test_after_a_reboot_without_the_database_the_saved_rows_are_served(self) -> None:
@@ -211,11 +208,11 @@ class TwoNodes(ServedGuest):
         self.bed.run(self.sick.host, "kill", "-STOP", self.services_pid(self.sick))
         self.bed.hosts("freeze", self.sick.host, "dockerd")
         self.addCleanup(self.bed.hosts, "thaw", self.sick.host, "dockerd")
-        self.wait_role_has_moved("sf-services and Docker froze")
+        self.wait_role_has_moved()
 
     def test_the_role_leaves_a_node_whose_dnsmasq_cannot_start(self) -> None:
         self.healthy.stop()
         self.restart_with_dnsmasq_option(self.sick, "no-such-option")
         self.sick.wait_problem("networks without DHCP, DNS or NAT: 1")
         self.healthy.start()
-        self.wait_role_has_moved("each dnsmasq failed")
+        self.wait_role_has_moved()

@@ -11,7 +11,7 @@ from support import disk_images
 from support.case import NodeTest
 from support.cluster import Node, core, gate, slow, wait_for
 from support.image_server import Held
-from support.times import measured, timed, within
+from support.times import timed, within
 
 pytestmark = gate
 
@@ -27,14 +27,12 @@ class StopAndStart(NodeTest):
         uuid = self.client.create("survivor", self.empty)["uuid"]
         self.client.wait(uuid, "created")
         qemu = self.node.qemu(uuid)
-        with measured("a node stops", aim=5):
-            self.assertEqual(0, self.node.stop())
+        self.assertEqual(0, self.node.stop())
         self.assertEqual(qemu, self.node.qemu(uuid))
         state = self.bed.sql(self.node.database, "SELECT state FROM nodes")
         self.assertEqual([["stopped"]], state)
 
-        with measured("a node starts", aim=5):
-            self.node.start()
+        self.node.start()
         self.assertEqual("created", self.admin.call("GET", "/nodes/h2")["state"])
         self.assertEqual("on", self.client.show(uuid)["power_state"])
         self.client.wait(self.client.create("next", self.empty)["uuid"], "created")
@@ -46,8 +44,7 @@ class StopAndStart(NodeTest):
         waiting = self.client.create("waiting", url)["uuid"]
         made = [self.client.create(f"made-{i}", self.empty)["uuid"] for i in range(5)]
         wait_for(self.node.downloads, 10, "the download has begun")
-        with measured("a node stops during a download and five builds", aim=8):
-            self.assertEqual(0, self.node.stop())
+        self.assertEqual(0, self.node.stop())
         held.release()
         self.node.start()
         for uuid in (waiting, *made):

@@ -13,7 +13,6 @@ import time
 import unittest
 
 from support.cluster import LONG, Bed, Node, alone, slow, wait_for
-from support.times import measured
 
 WHOLE = 3
 COUNT = 200 if LONG else 20
@@ -52,12 +51,10 @@ class ManyNodes(unittest.TestCase):
 
     def test_they_agree_and_keep_the_promises(self):
         *first, last = self.nodes
-        with measured(f"{COUNT} nodes start at once and know each other", aim=600):
-            self.each(first, functools.partial(Node.start, wait=False))
-            self.wait_alive(first, len(first), 1200)
-        with measured(f"one more node is known to {COUNT}", aim=30):
-            last.start(wait=False)
-            self.wait_alive(self.nodes, len(self.nodes), 60)
+        self.each(first, functools.partial(Node.start, wait=False))
+        self.wait_alive(first, len(first), 1200)
+        last.start(wait=False)
+        self.wait_alive(self.nodes, len(self.nodes), 60)
         self.check_networks()
         self.check_revoked_key()
         self.check_deaths()
@@ -66,10 +63,9 @@ class ManyNodes(unittest.TestCase):
         client = self.nodes[0].client()
         began, before = time.monotonic(), self.statements()
         for number in range(1, NETWORKS + 1):
-            with measured(f"a new network is on {len(self.nodes)} nodes", aim=2 if COUNT < 100 else 5):
-                client.call("POST", "/networks", {"name": f"net-{number}", "netblock": "10.1.0.0/24",
-                                                  "provide_dhcp": False, "provide_nat": False})
-                self.each(self.nodes, lambda node: self.joined(node, number))
+            client.call("POST", "/networks", {"name": f"net-{number}", "netblock": "10.1.0.0/24",
+                                              "provide_dhcp": False, "provide_nat": False})
+            self.each(self.nodes, lambda node: self.joined(node, number))
         # The median leaves out the nodes that answer the calls and serve the networks.
         sent = statistics.median(now - then for now, then in zip(self.statements(), before))
         each = (sent - AT_REST * (time.monotonic() - began)) / NETWORKS
@@ -111,8 +107,7 @@ class ManyNodes(unittest.TestCase):
         dead = [holder, *self.nodes[WHOLE:WHOLE + len(self.nodes) // 5 - 1]]
         left = [node for node in self.nodes if node not in dead]
         self.each(dead, Node.kill)
-        with measured(f"a fifth of {len(self.nodes)} nodes die, and another one serves", aim=60):
-            wait_for(lambda: self.holder(left[-1]) not in (None, holder), 60, "another node serves", left[-1].tail)
+        wait_for(lambda: self.holder(left[-1]) not in (None, holder), 60, "another node serves", left[-1].tail)
         self.wait_alive(left, len(left), 60)
 
     def holder(self, asked=None):

@@ -8,7 +8,6 @@ from support.cluster import Node, cluster, slow
 from support.crowd import FAR, Crowd, uuid
 from support.image_server import Stall
 from support.in_browser import InBrowser
-from support.times import report
 
 RUNS = 5
 # Each of these scripts appends milliseconds to window.times, up to the end of the frame that shows the result.
@@ -57,9 +56,7 @@ class LargeLists(InBrowser, NodeTest):
 
     def report_times(self, name: str, aim: float, count: int) -> None:
         seconds = [one / 1000 for one in self.browser.wait(f"times.length >= {count} && times")]
-        print(f"{name}: median {statistics.median(seconds):.3f} s, at most {max(seconds):.3f} s")
-        for one in seconds:
-            report(name, one, aim)
+        print(f"{name}: median {statistics.median(seconds):.3f} s, at most {max(seconds):.3f} s, aim {aim} s")
 
     def time_first_paint(self, name: str) -> None:
         browser, paints = self.browser, []

@@ -3,11 +3,8 @@
 
 A promised time, or one that tells a hint from a periodic pass, stands in `within` or `check_time`. Only a case with
 the mark `timed` enforces it. Such a case often just calls an ordinary one.
-
-A speed stands in `measured` or `report`. It never fails a test; tests/bench shows it beside its aim.
 """
 
-import collections
 import contextlib
 import contextvars
 import functools
@@ -17,7 +14,6 @@ from support.client import SLOW
 from support.cluster import alone
 
 ENFORCED = contextvars.ContextVar("enforced", default=False)
-SAMPLES = collections.defaultdict(list)  # seconds, by the name of the row and its aim
 
 
 def timed(test):
@@ -42,14 +38,3 @@ def within(limit, what="the time of this block"):
     began = time.monotonic()
     yield
     check_time(time.monotonic() - began, limit, what)
-
-
-def report(name, seconds, aim):
-    SAMPLES[name, aim].append(seconds)
-
-
-@contextlib.contextmanager
-def measured(name, aim):
-    began = time.monotonic()
-    yield
-    report(name, time.monotonic() - began, aim)

@@ -6,7 +6,7 @@ import re
 
 from support.query_log import Statement
 
-# The nodes send these by the clock, so they belong to no step. tests/bench/farm measures them.
+# The nodes send these by the clock, so they belong to no step.
 PERIODIC = re.compile("|".join(map(re.escape, (
     "SELECT b.uuid, b.size, IF(b.stored, b.sha256, ''), (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations"
     " WHERE blob_uuid = b.uuid), (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_copies WHERE blob_uuid = b.uuid)"
