@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 4.4)
 set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "As Debian builds its packages")
-project(shakenfist VERSION 0.8.0 LANGUAGES CXX
+project(shakenfist VERSION 0.9.0 LANGUAGES CXX
         DESCRIPTION "A deliberately minimal cloud: one daemon, libvirt, VXLAN and MySQL")
 include(node/package/version.cmake)
 include(node/package/compiler.cmake)

@@ -7,7 +7,7 @@
 namespace sf {
 
 /// Only this release may run beside ours, during a rolling upgrade. sf-upgrade names it, too.
-inline constexpr std::string_view kPreviousVersion = "0.7.0";
+inline constexpr std::string_view kPreviousVersion = "0.8.0";
 
 /// Returns the version and the commit of this program, such as "0.2.0+g1a2b3c4".
 std::string ThisRelease();

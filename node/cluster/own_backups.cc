@@ -82,7 +82,7 @@ Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_i
 
 Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database& database) {
   TRY(store::CheckNoOutdatedNodeRuns(database, NodeId(config.node_name)));
-  // The replica's watcher may have only just started, or be that of the previous release.
+  // The replica's watcher may have only just started.
   log::IfFailed("preparing the replica", MakeRenamesDurable(config.storage_path / "database"));
   const auto back_up = [&]() -> Result<void> {
     if (!IsOwnDatabase(config)) return {};

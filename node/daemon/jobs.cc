@@ -24,7 +24,6 @@
 #include "node/reconcile/instances/due_instances.h"
 #include "node/reconcile/lost_nodes.h"
 #include "node/store/expiry_pause.h"
-#include "node/store/instances/undo_offers.h"
 #include "node/store/reap.h"
 
 namespace sf {
@@ -239,8 +238,7 @@ Result<void> Daemon::Maintain() {
   const auto made_room = files_.shelf.MakeRoom();
   // The other steps run only if the database is that of this cluster.
   const auto rows = TRY(core_.rows.Fresh());
-  const auto freed = JoinErrors({made_room, files_.shelf.RemoveEnded(rows),
-                                 store::undo_offers::ProtectInstances(core_.store->database)});
+  const auto freed = JoinErrors({made_room, files_.shelf.RemoveEnded(rows)});
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
   const auto now = core_.expiry.TimeOf(*rows);

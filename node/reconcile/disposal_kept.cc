@@ -62,8 +62,6 @@ Result<void> Disposal::ReviewKept(const InstanceId& id) {
     TRY(store_.kept_disks.WithdrawExpired(*now));
     return DisposeOfKept(id);
   }
-  // A row that an older node has left behind goes here.
-  if (TRY(store_.kept_disks.List({.uuid = id})).empty()) return DisposeOfKept(id);
   const std::lock_guard lock(moving_);
   const auto found = FindKept(id);
   const bool is_gone = !found && found.error().code == Code::kNotFound;
@@ -75,8 +73,7 @@ Result<void> Disposal::ReviewKept(const InstanceId& id) {
 
 Result<void> Disposal::DisposeOfKept(const InstanceId& id) {
   const std::lock_guard lock(erasing_);
-  // A backup of release 0.7.0 has an offer in place of the row.
-  if (TRY(store_.kept_disks.RowForDisksOf(id)) == id || TRY(store_.kept_disks.AreWanted(id)))
+  if (TRY(store_.kept_disks.AreWanted(id)))
     return Fail(Code::kNotReady, "the disks of instance {} are still needed", id);
   if (!Exists(kept_.PathOf(id.value))) return {};
   // A row also vanishes with the restore of a backup.

@@ -50,12 +50,10 @@ sf_library(sf_store
   instances/instance_store.cc
   instances/kept_disks_store.cc
   instances/lab_deadlines.cc
-  instances/lineage_copies.cc
   instances/lineage_store.cc
   instances/snapshot_schedules.cc
   instances/ssh_keys.cc
   instances/stop_times.cc
-  instances/undo_offers.cc
   instances/wanted_power.cc
   metadata.cc
   networks/address_pool.cc

@@ -13,7 +13,6 @@
 #include "node/model/node_record.h"
 #include "node/model/snapshot.h"
 #include "node/model/upload.h"
-#include "node/store/instances/lineage_copies.h"
 
 namespace sf {
 
@@ -216,6 +215,10 @@ void ListFields(Restart& restart, auto field) {
   field("error", restart.error);
 }
 
+/// SQL for the schedule of the instance `i`.
+inline constexpr char kScheduleOfInstance[] =
+    "(SELECT NULLIF(l.snapshot_schedule, '') FROM lineages l WHERE l.instance_uuid = i.uuid)";
+
 void ListFields(Instance& instance, auto field) {
   field("uuid", instance.uuid);
   field("spec", instance.spec);  // It comes first, because it overwrites the next two.
@@ -253,7 +256,7 @@ void ListFields(Instance& instance, auto field) {
   field("creation", instance.creation);
   field("stop_at", instance.stop_at);
   field("releases_capacity", instance.releases_capacity);
-  field("snapshots", instance.snapshots, store::lineage_copies::kScheduleOfInstance);
+  field("snapshots", instance.snapshots, kScheduleOfInstance);
   field("nested_virtualization", instance.nested_virtualization,
         "(SELECT s.nested_virtualization FROM namespaces s WHERE s.name = i.namespace)");
   field("restart", instance.restart);

@@ -19,7 +19,7 @@ inline constexpr int kSchemaVersion = 24;
 /// A daemon refuses a database whose schema_version is above this limit. That of all earlier
 /// releases is lower, so writing this number there keeps them from starting: see nodes/upgrade.h.
 /// Each release raises it by one.
-inline constexpr int kVersionLimit = 27;
+inline constexpr int kVersionLimit = 28;
 
 /// The last step that this program knows.
 int NewestStep();

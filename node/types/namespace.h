@@ -40,7 +40,7 @@ void ListApiFields(LoginRequest& request, auto field) {
 struct SessionView {
   static constexpr std::string_view kExample =
       R"({"access_token": "eyJhbGciOi…", "token_type": "Bearer", "expires_in": 900,
-          "nodes": ["https://192.0.2.11:13000"], "release": "0.8.0+g1a2b3c4",
+          "nodes": ["https://192.0.2.11:13000"], "release": "0.9.0+g1a2b3c4",
           "key_name": "deploy", "read_only": false, "manages_keys": true})";
   static constexpr std::array<std::string_view, 1> kTokenTypeValues = {"Bearer"};
 

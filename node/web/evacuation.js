@@ -15,7 +15,7 @@ const moveInWords = ({ node, reason, restarts_guest: restarts }) =>
 
 export async function askDrain(name, { changed, go }) {
   const route = path("nodes", name, "move");
-  // A drain without moves also works during an upgrade.
+  // A drain without moves also works if the node does not respond.
   const { change: plan = [], error } = await dryRun(route, {}).catch((thrown) => ({ error: thrown }));
   let moves = [];
   const done = await ask(`Drain node ${name}?`, [h("p", null, "It will get no new instances, and its files are copied to other nodes."),

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which disks the nodes keep, for how long, and what release 0.7.0 sees of that.
-#include "node/store/instances/undo_offers.h"
+// Which disks the nodes keep, and for how long.
 #include "node/store/tombstones.h"
 #include "node/types/kept_disks.h"
 #include "tests/catch.h"
@@ -39,10 +38,6 @@ struct KeepingStore : TestStore {
   }
   std::string LastEventOf(const InstanceId& id) {
     return events.List({.object_type = "instance", .object = id.value}).value().at(0).message;
-  }
-  void RunOlderRelease(bool older = true) {
-    REQUIRE(
-        database.Execute("UPDATE nodes SET knows_schema = ?", older ? 64 : store::NewestStep()));
   }
   /// Writes the rows of a rebuild as release 0.7.0 does, and returns the successor.
   InstanceId RebuildAsOlderRelease(const InstanceId& old) {
@@ -187,43 +182,56 @@ TEST_CASE("KeptDisks: they go with their namespace or their node", "[host]") {
   CHECK(store.Count("SELECT COUNT(*) FROM kept_disks") == 0);
 }
 
-TEST_CASE("KeptDisks: a node of 0.7.0 has only the disks that it offers", "[host]") {
+TEST_CASE("KeptDisks: the undo that 0.7.0 offers becomes a row, and stays erased", "[host][ci]") {
   KeepingStore store;
-  store.RunOlderRelease();
-  CHECK(store.Get(store.Delete(store.MakeBuilt())).undo_until == 0);
-  const InstanceId first = store.MakeBuilt();
-  const InstanceId second = store.RebuildAsOlderRelease(first);
-  CHECK(store.Kept() == InstanceIds{first});
-  const InstanceId third = store.RebuildAsOlderRelease(second);
-  CHECK(store.Kept() == InstanceIds{second});
+  const InstanceId earlier = store.Delete(store.MakeBuilt());
+  const InstanceId old = store.MakeBuilt();
+  const InstanceId current = store.RebuildAsOlderRelease(old);
+  REQUIRE(store.database.Execute(
+      "UPDATE instances SET lineage = '', created_at = 1799000000 WHERE uuid = ?", current));
+  store.RepeatStepsFrom(73);
+  REQUIRE(store.Kept() == InstanceIds{earlier, old});
+  const KeptDisks kept = store.kept_disks.List({.uuid = old}).value().at(0);
+  CHECK(kept.name == "replaced-20270103-181320");
+  CHECK(kept.kept_until == store.Get(current).undo_until);
 
-  store.RunOlderRelease(false);
-  const InstanceId fourth = store.RebuildAsOlderRelease(third);
-  CHECK(store.kept_disks.RowForDisksOf(third).value() == third);
-  CHECK(store.Kept() == InstanceIds{second, third});
-  REQUIRE(store.kept_disks.Erase(third).value());
-  CHECK(store.Count("SELECT undo_uuid = ? FROM instances WHERE uuid = ?", second, fourth) == 1);
-  CHECK(store.Kept() == InstanceIds{second});
+  REQUIRE(store.kept_disks.Erase(old).value());
+  CHECK(store.Get(current).undo_until == 0);
+  store.RepeatStepsFrom(73);
+  CHECK(store.Kept() == InstanceIds{earlier});
 }
 
-TEST_CASE("KeptDisks: those of a deadline carry over, and 0.7.0 does not reap their instance",
-          "[host]") {
+TEST_CASE("KeptDisks: a row goes if 0.7.0 has restored or erased its disks", "[host][ci]") {
   KeepingStore store;
-  store.RunOlderRelease();
-  const InstanceId id = store.MakeBuilt();
-  REQUIRE(store.instances.Expire(id));
-  REQUIRE(store.instances.Deleted(id));
-  CHECK(store.Count("SELECT keeps_disks FROM instances WHERE uuid = ?", id) == 1);
+  const InstanceId id = store.Delete(store.MakeBuilt());
+  SECTION("restored") {
+    REQUIRE(
+        store.database.Execute("UPDATE instances SET disks_from = ?, spec = JSON_SET(spec, "
+                               "'$.guest_id', ?) WHERE uuid = ?",
+                               id, id, store.MakeBuilt()));
+  }
+  SECTION("erased") { REQUIRE(store.database.Execute("UPDATE nodes SET knows_schema = 61")); }
+  store.RepeatStepsFrom(73);
   CHECK(store.Kept().empty());
+}
 
-  store.RunOlderRelease(false);
-  CHECK(store.kept_disks.AdoptExpired(id, 500).value());
-  CHECK_FALSE(store.kept_disks.AdoptExpired(id, 500).value());
-  CHECK(store.Kept() == InstanceIds{id});
-  store.AddNode("n2", {});
-  REQUIRE(store.database.Execute("UPDATE nodes SET knows_schema = 64 WHERE name = 'n2'"));
-  REQUIRE(store::undo_offers::ProtectInstances(store.database));
-  CHECK(store.Count("SELECT updated_at > UNIX_TIMESTAMP() FROM instances WHERE uuid = ?", id) == 1);
+TEST_CASE("KeptDisks: those of an instance that expired under 0.7.0 get a row", "[host][ci]") {
+  KeepingStore store;
+  const InstanceId id = store.MakeBuilt();
+  REQUIRE(store.instances.RequestDelete(id, OldDisks::kPurge));
+  REQUIRE(store.database.Execute("UPDATE instances SET keeps_disks = TRUE"));
+  const bool is_in_lost_found = GENERATE(true, false);
+  if (is_in_lost_found) REQUIRE(store.instances.Deleted(id));
+  store.RepeatStepsFrom(73);
+  CHECK(store.Kept().empty() == is_in_lost_found);
+
+  for (int i = 0; i < 2; ++i) REQUIRE(store.kept_disks.AdoptExpired(id, 500));
+  REQUIRE(store.Kept() == InstanceIds{id});
+  const KeptDisks kept = store.kept_disks.List({}).value().at(0);
+  CHECK(kept.name.starts_with("deleted-"));
+  CHECK(kept.kept_until - kept.kept_at == Approx(is_in_lost_found ? 500 : 86400).margin(60));
+  CHECK(store.Get(id).undo_until == kept.kept_until);
+  CHECK(store::HasTombstone(store.database, id.value).value());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/instances/lineage_store.h"
 
+#include "node/store/instances/snapshot_schedules.h"
 #include "tests/host/test_networks.h"
 
 namespace sf::store {
@@ -43,25 +44,58 @@ TEST_CASE("LineageStore: a lineage lasts while an instance or a snapshot belongs
   CHECK(store.Count("SELECT COUNT(*) FROM lineages") == 0);
 }
 
-TEST_CASE("LineageStore: the last ports outlast the snapshots, unless 0.7.0 has changed those",
-          "[host]") {
+TEST_CASE("LineageStore: the last ports outlast the snapshots", "[host]") {
   LineageTestStore store;
   store.TakeSnapshot();
   store.Delete(store.box.uuid);
-  std::vector<PublishedPort> expected = {{80, 80}};
-  CHECK(store.LastPorts() == expected);
-
-  SECTION("untouched") {}
-  SECTION("0.7.0 has restored the instance, and may have closed the port") {
-    REQUIRE(store.database.Execute(
-        "UPDATE named_snapshots SET instance_record = JSON_REMOVE(instance_record, "
-        "'$.has_last_ways_in')"));
-    expected.clear();
-  }
   store.DeleteSnapshot();
   REQUIRE(store.lineages.Reap(10));
   store.ReapSnapshot();
-  CHECK(store.LastPorts() == expected);
+  CHECK(store.LastPorts() == std::vector<PublishedPort>{{80, 80}});
+}
+
+TEST_CASE("LineageStore: what 0.7.0 has stored in snapshots overrules the row", "[host][ci]") {
+  LineageTestStore store;
+  store.TakeSnapshot();
+  REQUIRE(store.interfaces.Publish(store.box.interfaces.at(0).uuid, {22, 22}, false));
+  store.Delete(store.box.uuid);
+  const auto run = [&store](const std::string& sql) { REQUIRE(store.database.Execute(sql)); };
+  const auto mark = [&run](std::string_view value) {
+    run(
+        fmt::format("UPDATE named_snapshots SET instance_record ="
+                    " JSON_SET(instance_record, '$.has_last_ways_in', {})",
+                    value));
+  };
+  run("UPDATE lineages SET has_copies = TRUE");
+  std::vector<PublishedPort> expected;
+
+  SECTION("0.8.0 has deleted the instance") {
+    mark("'lineage'");
+    expected = {{22, 22}, {80, 80}};
+  }
+  SECTION("0.7.0 has restored it since, closed a port, and deleted it") {
+    mark("TRUE");
+    if (GENERATE(true, false)) run("DELETE FROM lineages");
+    expected = {{80, 80}};
+  }
+  SECTION("an earlier release has recorded no ports") {}
+  SECTION("the snapshot is gone") { store.ReapSnapshot(); }
+  SECTION("the snapshot is damaged") { run("UPDATE named_snapshots SET instance_record = '{'"); }
+  store.RepeatStepsFrom(73);
+  CHECK_THAT(store.LastPorts(), Catch::UnorderedEquals(expected));
+  CHECK(store.Count("SELECT COUNT(*) FROM lineages WHERE has_copies") == 0);
+}
+
+TEST_CASE("LineageStore: an instance keeps the schedule that 0.7.0 has stored", "[host][ci]") {
+  LineageTestStore store;
+  const SnapshotSchedule schedule{.name = "daily", .every_s = 86400, .keep = 5};
+  REQUIRE(store.database.Execute("UPDATE instances SET snapshot_schedule = ?, lineage = ''",
+                                 ScheduleText(schedule)));
+  REQUIRE(store.database.Execute(
+      GENERATE("DELETE FROM lineages", "UPDATE lineages SET has_copies = TRUE")));
+  store.RepeatStepsFrom(73);
+  CHECK(store.Get(store.box.uuid).snapshots == schedule);
+  CHECK(store.instances.List({.lineage = store.box.uuid}).value().size() == 1);
 }
 
 }  // namespace

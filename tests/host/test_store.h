@@ -136,6 +136,13 @@ struct TestStore : store::Store {
     REQUIRE(rows);
     return rows->at(0).Integer(0);
   }
+  /// Migrates the rows, as if an earlier release had stored them.
+  void RepeatStepsFrom(int step) {
+    REQUIRE(database.Execute("DELETE FROM schema_steps WHERE step >= ?", step));
+    const auto migrated = store::Migrate(database);
+    INFO((migrated ? "" : migrated.error().message));
+    REQUIRE(migrated);
+  }
   /// Makes the rows of `table` older, by their time in `column`.
   void Age(const std::string& table, const std::string& column, double seconds) {
     REQUIRE(database.Execute(fmt::format("UPDATE {0} SET {1} = {1} - ?", table, column), seconds));

@@ -33,7 +33,7 @@ TEST_CASE("CheckAllUpgraded: names the older nodes, until they are upgraded or d
   SECTION("deleted") { REQUIRE(store.nodes.Delete(NodeId("n2"))); }
   CHECK(store.database.Transaction<void>(store::CheckAllUpgraded));
   CHECK(store.database.Transaction<void>(store::CheckAllUpgraded));
-  CHECK(store.Version() == 27);
+  CHECK(store.Version() == 28);
   CHECK(store::Migrate(store.database));
 }
 
@@ -51,16 +51,16 @@ TEST_CASE("Upgrade: a daemon starts beside the previous release, which can retur
   TwoReleases store(fmt::format("{}+g1234567", kPreviousVersion), store::NewestStep() - 1);
   CHECK(store::CheckNoOutdatedNodeRuns(store.database, store.n1));
   REQUIRE(store::ExcludeOutdatedReleases(store.database));
-  CHECK(store.Version() == 26);  // 0.7.0 accepts that, and 0.6.0 does not.
+  CHECK(store.Version() == 27);  // 0.8.0 accepts that, and 0.7.0 does not.
 }
 
 TEST_CASE("Upgrade: an outdated node prevents a rolling upgrade only while it runs", "[host]") {
   TwoReleases store(std::string(kPreviousVersion), store::NewestStep() - 1);
   store.AddNode("n3", {1, 1, 1});
-  REQUIRE(store.database.Execute("UPDATE nodes SET software = '0.6.0' WHERE name = 'n3'"));
+  REQUIRE(store.database.Execute("UPDATE nodes SET software = '0.7.0' WHERE name = 'n3'"));
   const auto refused = store::CheckNoOutdatedNodeRuns(store.database, store.n1);
   REQUIRE_FALSE(refused);
-  CHECK_THAT(refused.error().message, Catch::Contains(": n3 (0.6.0)."));
+  CHECK_THAT(refused.error().message, Catch::Contains(": n3 (0.7.0)."));
   SECTION("it stops") { REQUIRE(store.nodes.SetState(NodeId("n3"), "stopped")); }
   SECTION("it is deleted") {
     REQUIRE(store.database.Execute("UPDATE nodes SET state = 'deleted'"));
@@ -79,7 +79,7 @@ TEST_CASE("Upgrade: an outdated daemon must stop first, and cannot return", "[ho
   SECTION("it loses power") { store.Age("nodes", "heartbeat", 60); }
   CHECK(store::CheckNoOutdatedNodeRuns(store.database, store.n1));
   REQUIRE(store::ExcludeOutdatedReleases(store.database));
-  CHECK(store.Version() == 26);
+  CHECK(store.Version() == 27);
 }
 
 }  // namespace

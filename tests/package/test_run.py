@@ -15,7 +15,7 @@ import pytest
 from support.cluster import ROOT
 
 pytestmark = pytest.mark.steps
-VERSION = "0.8.0"
+VERSION = "0.9.0"
 APT = "apt-get -qy --no-install-recommends"
 CONF = "/etc/shakenfist/node.conf"
 SETTING = "SQL_URL=mysql://a:b@db/c"

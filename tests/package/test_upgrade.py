@@ -15,7 +15,7 @@ INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends in
 QEMU = "pgrep --oldest qemu-system"
 URL = "http://127.0.0.1:8000"
 # The bases of disks, by the names of their originals in /srv/originals.
-IMAGES = {"uploaded": "sf://upload/system/uploaded", "named": "named", "fetched": "fetched", "cached": f"{URL}/cached"}
+IMAGES = {"uploaded": "uploaded", "named": "named", "fetched": "fetched", "cached": f"{URL}/cached"}
 GUEST_DATA = "sha256sum </boot/data; head -c 1048576 /dev/vdc | sha256sum"
 # OVMF reserves this block of its variables for a log, and never writes to it.
 UNUSED_BY_UEFI = 0x40000
@@ -83,7 +83,7 @@ class OldFiles:
             systemd-run --unit originals python3 -m http.server --bind 127.0.0.1 --directory /srv/originals 8000""")
         comes("and a server for them", self.machine, f"curl -fsI {URL}/cached")
         self.does("the old release stores them, and the server ends", f"""cd /srv/originals
-            sf artifact upload uploaded uploaded; sf image add named ./named; sf image add fetched {URL}/fetched
+            sf image add uploaded ./uploaded; sf image add named ./named; sf image add fetched {URL}/fetched
             sf instance create brief 1 128 -d 1@{URL}/cached; sf instance delete brief
             systemctl stop originals""")
 

@@ -11,7 +11,7 @@ import pytest
 SF_UPGRADE = pathlib.Path(__file__).resolve().parents[2] / "node/package/sf-upgrade"
 HEADER = "NAME  ADDRESS  STATE  FOR  INC  ROLE  RELEASE  RTT  CPUS  MEMORY MB  DISK GB\n"
 # The remote command ends with the name of a function and its arguments.
-FAKES = {"dpkg-deb": 'if [ "$3" = Package ]; then echo shakenfist; else echo 0.8.0; fi',
+FAKES = {"dpkg-deb": 'if [ "$3" = Package ]; then echo shakenfist; else echo 0.9.0; fi',
          "ssh": """case "$*" in
              *"; list_members "*) cat members ;;
              *"; list_nodes "*) echo n1 192.0.2.1 ;;
@@ -34,7 +34,7 @@ def upgrade(folder: pathlib.Path, own: str, other: str, state: str = "alive") ->
 
 
 @pytest.mark.parametrize("own, other, named", [("0.1.0", "0.5.0+g57e6b11", "n1 (0.1.0), n2 (0.5.0+g57e6b11)"),
-                                               ("0.7.0", "0.6.0", "n2 (0.6.0)")])
+                                               ("0.8.0", "0.7.0", "n2 (0.7.0)")])
 def test_old_nodes_are_named_and_nothing_changes(tmp_path: pathlib.Path, own: str, other: str, named: str) -> None:
     done = upgrade(tmp_path, own, other)
     assert done.returncode == 1
@@ -45,6 +45,6 @@ def test_old_nodes_are_named_and_nothing_changes(tmp_path: pathlib.Path, own: st
 
 @pytest.mark.parametrize("other, state", [("0.10.0", "alive"), ("1.0.0", "alive"), ("0.4.0", "left")])
 def test_newer_and_deleted_nodes_do_not_count(tmp_path: pathlib.Path, other: str, state: str) -> None:
-    done = upgrade(tmp_path, "0.7.0+g9dfdefd", other, state)
+    done = upgrade(tmp_path, "0.8.0+ge84c7ae", other, state)
     assert (done.returncode, done.stderr) == (0, "")
-    assert "n1: installing 0.8.0\nAll nodes run 0.8.0." in done.stdout
+    assert "n1: installing 0.9.0\nAll nodes run 0.9.0." in done.stdout

@@ -2,12 +2,10 @@
 // /instances/{ref}/snapshot and …/image-saves: requests become rows, and the instance's node copies
 // the disks.
 #include "node/api/resources.h"
-#include "node/base/release.h"
 #include "node/control/images/save_image.h"
 #include "node/control/instances/disk_snapshots.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
-#include "node/types/error.h"
 
 namespace sf::api::snapshots {
 namespace {
@@ -30,19 +28,6 @@ Result<std::vector<SnapshotView>> List(Context& api, const Call& call) {
   return ViewAll(TRY(api.store.snapshots.List(TRY(instances::Resolve(api, call)))));
 }
 
-/// The previous release would answer that the route does not exist.
-Result<NodeId> HostThatSaves(Context& api, const Call& call) {
-  NodeId host = TRY(instances::Host(api, call));
-  const auto rows = api.rows.Last();
-  for (const NodeRecord& node : rows->nodes) {
-    if (node.name != host || IsOlderRelease(kPreviousVersion, node.release)) continue;
-    return Because(
-        Reason::kUpgradeNeeded,
-        Fail(Code::kConflict, "saving this disk must wait for the upgrade of node {}", host));
-  }
-  return host;
-}
-
 Result<ImageSaveView> Save(Context& api, const Call& call, const ImageSave& request) {
   return control::SaveImage(api.control, call.ToRequest(), TRY(instances::Resolve(api, call)),
                             request);
@@ -58,7 +43,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListSnapshots, List);
   table.Add(endpoints::kTakeSnapshot, Take, instances::Host);
   table.Add(endpoints::kListImageSaves, ListSaves);
-  table.Add(endpoints::kSaveImage, Save, HostThatSaves);
+  table.Add(endpoints::kSaveImage, Save, instances::Host);
 }
 
 }  // namespace sf::api::snapshots

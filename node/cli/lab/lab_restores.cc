@@ -84,11 +84,4 @@ Result<std::string> OfferRestores(ApiClient& client, const Plan& plan) {
   return fmt::to_string(fmt::join(sentences, " "));
 }
 
-Result<void> RecordLabDeletion(ApiClient& client, const std::string& name) {
-  auto recorded = client.Call(endpoints::kRecordLabDeletion, {}, {{client.name_space()}, name});
-  // Release 0.7.0 keeps no disks.
-  if (!recorded && recorded.error().reason == Reason::kUnknownPath) return {};
-  return recorded;
-}
-
 }  // namespace sf::cli

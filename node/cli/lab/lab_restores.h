@@ -12,7 +12,4 @@ namespace sf::cli {
 /// that name has left a snapshot or kept disks. Without such an instance, the text is empty.
 Result<std::string> OfferRestores(ApiClient& client, const Plan& plan);
 
-/// After this, the kept disks of the lab `name` are no longer offered.
-Result<void> RecordLabDeletion(ApiClient& client, const std::string& name);
-
 }  // namespace sf::cli

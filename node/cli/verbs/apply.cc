@@ -23,6 +23,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
+#include "node/types/endpoints/restore.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
@@ -191,7 +192,8 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
       TRY(RunPlan(client, file, prepared.plan, std::move(prepared.present), lock));
   if (wish.deletes_all) {
     TRY(prepared.lifetime.Begin(client));
-    TRY(RecordLabDeletion(client, prepared.lifetime.file));
+    TRY(client.Call(endpoints::kRecordLabDeletion, {},
+                    {{client.name_space()}, prepared.lifetime.file}));
   }
   if (style != Style::kPretty) return Outcome{};
   std::string text = OutcomeOf(client, prepared.plan, present);

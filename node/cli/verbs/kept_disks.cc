@@ -26,9 +26,7 @@ bool HasSnapshot(ApiClient& client, const std::string& instance, const std::stri
 }  // namespace
 
 Result<KeptDisks> ListKeptDisks(ApiClient& client, const KeptDisksQuery& query) {
-  auto kept = client.Call(endpoints::kListKeptDisks, {}, query);
-  if (!kept && kept.error().reason == Reason::kUnknownPath) return KeptDisks();
-  return kept;
+  return client.Call(endpoints::kListKeptDisks, {}, query);
 }
 
 Result<KeptDisks> KeptDisksOf(ApiClient& client, const std::string& instance) {

@@ -12,7 +12,7 @@
 // The disks that a node keeps after their instance was deleted or replaced.
 namespace sf::cli {
 
-/// Lists them oldest first. A node of the previous release lists none.
+/// Lists them oldest first.
 Result<std::vector<KeptDisksView>> ListKeptDisks(ApiClient& client, const KeptDisksQuery& query);
 
 /// The name of an instance also covers the deleted instances that had it.

@@ -18,10 +18,7 @@ Result<std::string> DescribeUndo(ApiClient& client, const std::string& instance,
                                  const ChangeView& change) {
   auto kept = TRY(KeptDisksOf(client, instance));
   std::erase_if(kept, [](const KeptDisksView& one) { return one.name.starts_with(kAfterMove); });
-  if (kept.empty()) {  // A node of the previous release lists none.
-    return instance + " will revert to its previous disks and settings." +
-           FateOfPresentDisks(change);
-  }
+  if (kept.empty()) return Fail(Code::kConflict, "the disks of {} are no longer kept", instance);
   const KeptDisksView& newest = kept.back();
   if (change.verdict == ChangeVerdict::kCreate && newest.name.starts_with("deleted-")) return "";
   return fmt::format("{} will revert to the disks {}, from {} ago, with their settings.{}",

@@ -237,7 +237,6 @@ Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& 
   };
   return Together<Group>(context, store::Finish::kCommit, [&](Context& within) -> Result<Group> {
     Group group = TRY(within.store.groups.Change(id, edit));
-    if (group.wanted != before.wanted) TRY(CheckAllNodesCanKeep(within, group));
     TRY(PassWaysInToMembers(within, before, group));
     for (const auto& [member, former] : effects.former_metadata) {
       TRY(ChangeMetadata(within.store, store::kInstanceMetadata, member.value, former,
@@ -376,7 +375,6 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
           return PublishAll(within, request, TRY(within.store.groups.Create(group)),
                             group.published);
         }));
-    TRY(CheckAllNodesCanKeep(outer, group));
     TRY(outer.store.groups.RecordNamedInFull(group, in_full));
     WakeHolder(outer);
     return outer.store.groups.Find(group.uuid);

@@ -10,7 +10,6 @@
 #include "node/base/reference.h"
 #include "node/control/groups/group_members.h"
 #include "node/model/network.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 
@@ -252,15 +251,6 @@ void InheritIngress(const nlohmann::json& present, nlohmann::json& request, Inhe
     const auto from = nic.floating ? SourcesFor(now, nic, i) : nlohmann::json();
     if (from != nic.from) request["network"][i]["from"] = from;
   }
-}
-
-Result<void> CheckAllNodesCanKeep(const Context& context, const Group& group) {
-  const auto is_new = [](const InterfaceSpec& nic) {
-    return nic.floating_from || HasRange(OpenPortsOf(nic));
-  };
-  if (std::ranges::none_of(RequestedBy(group), is_new) && !IsGiven(group.wanted, "tpm_template"))
-    return {};
-  return context.store.database.Transaction<void>(store::CheckAllUpgraded);
 }
 
 Result<void> PassWaysInToMembers(Context& context, const Group& before, const Group& after) {

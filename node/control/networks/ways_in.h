@@ -42,10 +42,6 @@ enum class Inherit : std::uint8_t {
 /// they have in the `present` one. Sources follow their address to another position or network.
 void InheritIngress(const nlohmann::json& present, nlohmann::json& request, Inherit which);
 
-/// Returns kConflict if the previous release still runs, and would create the members of `group`
-/// with other ports or without their sources. Call it in the transaction that stores the group.
-Result<void> CheckAllNodesCanKeep(const Context& context, const Group& group);
-
 /// If a group's request has changed its open ports or sources, all members get the new ones at
 /// once.
 Result<void> PassWaysInToMembers(Context& context, const Group& before, const Group& after);

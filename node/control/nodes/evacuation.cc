@@ -13,7 +13,6 @@
 #include "node/control/instances/not_restored.h"
 #include "node/control/instances/restart.h"
 #include "node/control/nodes/nodes.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -207,7 +206,6 @@ Result<std::vector<MoveView>> EvacuateNode(Context& context, const NodeId& node)
                 "good: sf node recover {0}",
                 node);
   }
-  TRY(context.store.database.Transaction<void>(store::CheckAllUpgraded));
   TRY(SetDrained(context, node, true));
   auto instances = TRY(context.store.instances.List({.node = node}));
   std::erase_if(instances, [](const Instance& one) { return IsEnding(one.state); });

@@ -116,11 +116,9 @@ Result<void> InstanceBuilder::FitFirmware(Instance& instance, const Images& imag
       compute::PlatformOf(spec.architecture).BootsByUefi(spec.uefi) ||
       !TRY(firmware_.NeedsUefi(*image, FilesOf(instance.uuid).folder())))
     return {};
-  auto recorded = store_.instances.RecordUefi(instance.uuid);
-  // Until an upgrade is complete, it gets BIOS, as from a node of the previous release.
-  if (!recorded && recorded.error().reason == Reason::kUpgradeNeeded) return {};
-  spec.uefi = recorded.has_value();
-  return recorded;
+  TRY(store_.instances.RecordUefi(instance.uuid));
+  spec.uefi = true;
+  return {};
 }
 
 Result<void> InstanceBuilder::MakeDisks(const Instance& instance, const Images& images) const {

@@ -22,16 +22,14 @@ Grantor GrantorAt(const Row& row, std::size_t column) {
   return {NamespaceId(row.Text(column)), row.Text(column + 1)};
 }
 
-// A full key hides a lesser one of the same name, as in NamespaceStore.
 Result<std::vector<KeyHistory>> SelectKeys(Session& session, const NamespaceId& name) {
   std::vector<KeyHistory> keys;
   for (const Row& row : TRY(session.Query(
            "SELECT k.name, k.nonce, k.read_only, k.expires_at, k.created_at, g.by_namespace,"
            " g.by_key, g.last_used_at FROM (SELECT name, nonce, 0 AS read_only, 0 AS expires_at,"
            " created_at FROM namespace_keys WHERE namespace = ?"
-           " UNION ALL SELECT name, nonce, read_only, expires_at, created_at FROM lesser_keys l"
-           " WHERE namespace = ? AND NOT EXISTS (SELECT 1 FROM namespace_keys f"
-           " WHERE f.namespace = l.namespace AND f.name = l.name)) k"
+           " UNION ALL SELECT name, nonce, read_only, expires_at, created_at FROM lesser_keys"
+           " WHERE namespace = ?) k"
            " LEFT JOIN grants g ON g.id = k.nonce ORDER BY k.name",
            name, name))) {
     keys.push_back({.name_space = name,

@@ -13,19 +13,17 @@
 namespace sf::store {
 namespace {
 
-/// Returns the nonces that it had. There are two if a full key hides a lesser one, which is last.
-Result<std::vector<std::string>> RemoveKey(Session& session, const NamespaceId& name,
-                                           const std::string& key) {
-  std::vector<std::string> nonces;
+/// Returns the nonce that it had, or an empty text if there is no such key.
+Result<std::string> RemoveKey(Session& session, const NamespaceId& name, const std::string& key) {
   for (const char* const table : {"namespace_keys", "lesser_keys"}) {
     const std::string rows = fmt::format("FROM {} WHERE namespace = ? AND name = ?", table);
-    for (const Row& row : TRY(session.Query("SELECT nonce " + rows + " FOR UPDATE", name, key))) {
-      nonces.push_back(row.Text(0));
-      TRY(EndGrant(session, nonces.back()));
-      TRY(session.Execute("DELETE " + rows, name, key));
-    }
+    const auto found = TRY(session.Query("SELECT nonce " + rows + " FOR UPDATE", name, key));
+    if (found.empty()) continue;
+    TRY(EndGrant(session, found[0].Text(0)));
+    TRY(session.Execute("DELETE " + rows, name, key));
+    return found[0].Text(0);
   }
-  return nonces;
+  return "";
 }
 
 Result<void> KeepGrantor(Session& session, const std::string& old_nonce, const std::string& nonce) {
@@ -42,7 +40,7 @@ Result<void> KeepGrantor(Session& session, const std::string& old_nonce, const s
 Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key,
                        const Grantor& by) {
   const auto replaced = TRY(RemoveKey(session, name, key.name));
-  TRY(AddGrant(session, name, key.nonce, by, replaced.empty() ? "" : replaced.front()));
+  TRY(AddGrant(session, name, key.nonce, by, replaced));
   if (key.IsLesser()) {
     TRY(session.Execute(
         "INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only,"
@@ -81,21 +79,19 @@ Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey&
 
 Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto nonces = TRY(RemoveKey(session, name, key));
-    if (nonces.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
+    if (TRY(RemoveKey(session, name, key)).empty())
+      return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
     TRY(Record(session, name, Action::kKeyDeleted, {{"key", key}}));
     return NoteNamespaceChange(session, name);
   });
 }
 
-// A full key hides a lesser one of the same name: see ToNamespace().
 Result<std::vector<NamespaceKey>> NamespaceStore::Keys(const NamespaceId& name) const {
   const auto rows = TRY(database_.Query(
       "SELECT '', '', '', 0, 0 FROM namespaces WHERE name = ? AND state = 'created'"
       " UNION ALL SELECT name, hash, nonce, 0, 0 FROM namespace_keys WHERE namespace = ?"
       " UNION ALL SELECT l.name, l.hash, l.nonce, l.read_only, l.expires_at FROM lesser_keys l"
-      " WHERE l.namespace = ? AND NOT EXISTS (SELECT 1 FROM namespace_keys k"
-      " WHERE k.namespace = l.namespace AND k.name = l.name) ORDER BY 1",
+      " WHERE l.namespace = ? ORDER BY 1",
       name, name, name));
   if (rows.empty() || !rows.front().Text(0).empty()) {
     return Fail(Code::kNotFound, "namespace {} not found", name);

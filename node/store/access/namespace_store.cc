@@ -83,11 +83,8 @@ Namespace ToNamespace(const NamespaceRow& row) {
   std::int64_t created_at = 0;
   std::istringstream full(row.keys);
   for (std::string name; full >> name >> created_at;) add_key(name, created_at);
-  const std::set<std::string> full_names(space.key_names.begin(), space.key_names.end());
   std::istringstream lesser(row.lesser_keys);
   for (NamespaceKey key; lesser >> key.name >> key.read_only >> key.expires_at >> created_at;) {
-    // An older release replaces a lesser key by adding a full one of that name.
-    if (full_names.contains(key.name)) continue;
     add_key(key.name, created_at);
     space.lesser_keys.push_back(key);
   }
@@ -168,9 +165,7 @@ Result<void> WriteAmounts(Session& session, std::string_view table, const Namesp
 
 Result<void> WriteLimits(Session& session, const NamespaceId& name, const Limits& limits) {
   TRY(WriteAmounts(session, "namespace_limits", name, limits));
-  // Only release 0.7.0 reads `limited`.
-  TRY(session.Execute("UPDATE namespaces SET limited = ?, version = version + 1 WHERE name = ?",
-                      limits.empty() ? 0 : 1, name));
+  TRY(session.Execute("UPDATE namespaces SET version = version + 1 WHERE name = ?", name));
   return {};
 }
 

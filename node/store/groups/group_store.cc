@@ -83,10 +83,9 @@ std::vector<NewEvent> EventsOfChange(Group before, Group after) {
 
 Result<void> SetGroupPorts(Session& session, EventStore& events, const Group& group,
                            const NewEvent& event) {
-  const std::string column = TRY(ToColumn(session, group.published));
   TRY(session.Execute(
-      "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?", column,
-      group.uuid));
+      "UPDATE instance_groups SET published = ?, version = version + 1 WHERE uuid = ?",
+      ToText(group.published), group.uuid));
   return events.Add(session, event);
 }
 

@@ -18,9 +18,7 @@
 #include "node/store/instances/lineage_store.h"
 #include "node/store/instances/restart_store.h"
 #include "node/store/instances/stop_times.h"
-#include "node/store/instances/undo_offers.h"
 #include "node/store/networks/interface_store.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/store/row_lock.h"
 #include "node/store/tombstones.h"
 #include "node/types/action.h"
@@ -54,7 +52,6 @@ std::unexpected<Error> NoFreePort(const NodeId& node, const ConsolePorts& ports)
 }
 
 Result<void> InsertInstance(Session& session, const Instance& made, const Repeatable& repeatable) {
-  if (made.spec.tpm_template) TRY(CheckAllUpgraded(session));
   TRY(Insert("instances")
           .Set("uuid", made.uuid)
           .Set("name", made.spec.name)
@@ -205,7 +202,6 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
       made.stop_at = options.predecessor->stop_at;
     made.nested_virtualization = rules.nested_virtualization;
     if (made.snapshots) BeginSchedule(*made.snapshots, rules.now);
-    if (made.snapshots && made.snapshots->at) TRY(CheckAllUpgraded(session));
     if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
     TRY(CheckQuota(session, made, options.predecessor, rules.limits));
     refused = true;  // until the resources of the node are claimed
@@ -333,8 +329,8 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
                     {{"successor", made.uuid.value}}));
     // Without a tombstone, the old disks are never deleted, but at most set aside. After an
     // unfinished undo, the disks that their owner wanted back may have either UUID.
-    if (old.is_unfinished_undo()) return undo_offers::NoteUnfinished(session, old);
-    return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
+    if (old.is_unfinished_undo() || made.spec.keeps_old_disks) return {};
+    return AddTombstone(session, old.uuid.value);
   };
   return CreateOnAny(wanted, placement,
                      {.first = end_old,
@@ -372,14 +368,11 @@ Result<void> InstanceStore::RecordDevices(const Instance& instance) {
 }
 
 Result<void> InstanceStore::RecordUefi(const InstanceId& id) {
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(CheckAllUpgraded(session));
-    TRY(session.Execute(
-        "UPDATE instances SET spec = JSON_SET(spec, '$.uefi', JSON_EXTRACT('true', '$')),"
-        " version = version + 1 WHERE uuid = ?",
-        id));
-    return {};
-  });
+  TRY(database_.Execute(
+      "UPDATE instances SET spec = JSON_SET(spec, '$.uefi', JSON_EXTRACT('true', '$')),"
+      " version = version + 1 WHERE uuid = ?",
+      id));
+  return {};
 }
 
 Result<std::optional<Instance>> InstanceStore::FindRepeated(const std::string& idempotency_key,

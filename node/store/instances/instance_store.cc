@@ -20,7 +20,6 @@
 #include "node/store/instances/lineage_store.h"
 #include "node/store/instances/restart_store.h"
 #include "node/store/instances/stop_times.h"
-#include "node/store/instances/undo_offers.h"
 #include "node/store/metadata.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/row_lock.h"
@@ -61,8 +60,7 @@ Where ToWhere(const InstanceFilter& filter) {
   where.And("i.uuid = ?", filter.uuid);
   where.And("i.node = ?", filter.node);
   where.And("i.group_uuid = ?", filter.group);
-  // Release 0.7.0 leaves that column empty, so the caller has to check the spec.
-  where.And("i.lineage IN (?, '')", filter.lineage);
+  where.And("i.lineage = ?", filter.lineage);
   where.And(
       "EXISTS (SELECT 1 FROM interfaces u WHERE u.instance_uuid = i.uuid AND u.live = 1"
       " AND u.network_uuid = ?)",
@@ -252,8 +250,6 @@ Result<bool> InstanceStore::DeleteIfDue(const InstanceId& id, bool on_its_node) 
     } else if (const auto name = TRY(KeepDeleted(session, events_, expired))) {
       TRY(events_.Add(session,
                       {Action::kDisksKept, id, {{"name", *name}, {"node", expired.node.value}}}));
-    } else if (!expired.leased) {
-      TRY(undo_offers::NoteExpiry(session, id));
     }
     return true;
   });
@@ -477,7 +473,6 @@ Result<std::int64_t> InstanceStore::Reap(double age_s, int limit) {
       " AND uuid NOT IN (SELECT instance_uuid FROM snapshots WHERE state <> 'error')"
       " AND uuid NOT IN (SELECT uuid FROM kept_disks)"
       " AND disks_from NOT IN (SELECT uuid FROM kept_disks)"
-      " AND uuid NOT IN (SELECT undo_uuid FROM instances WHERE state <> 'deleted')"
       " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
       age_s, limit));
   for (const Row& row : rows) {

@@ -126,8 +126,7 @@ class InstanceStore {
                                                const std::string& body_digest) const;
   /// Records the types, buses and names of its disks.
   Result<void> RecordDevices(const Instance& instance);
-  /// Records that its image needs UEFI. Fails like CheckAllUpgraded(), because the previous release
-  /// would replace the instance for a request without `uefi`.
+  /// Records that its image needs UEFI.
   Result<void> RecordUefi(const InstanceId& id);
 
   /// The instances of a namespace that have tags, and that exist or will be built.

@@ -10,9 +10,7 @@
 
 #include "node/store/insert.h"
 #include "node/store/instances/instance_store.h"
-#include "node/store/instances/undo_offers.h"
 #include "node/store/metadata.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -65,27 +63,26 @@ Result<std::vector<KeptDisks>> SelectKeptDisks(Session& session, const KeptDisks
 }
 
 /// The cache has no kept disks of other nodes, so the row of an instance repeats the newest
-/// deadline.
+/// deadline. From `undo_uuid`, release 0.8.0 would add a withdrawn row again.
 Result<void> RecordNewest(Session& session, const InstanceId& current, const InstanceId& lineage) {
-  const auto newest = TRY(session.Query(
-      fmt::format("SELECT k.uuid, k.node, k.kept_until FROM kept_disks k WHERE k.lineage = ? AND {}"
-                  " AND k.name NOT LIKE '{}%' ORDER BY k.position DESC LIMIT 1",
-                  IsNotBeingRestored(), kAfterMove),
-      lineage));
-  const Row row = newest.empty() ? Row({std::nullopt, std::nullopt, std::nullopt}) : newest[0];
+  const auto newest = TRY(
+      session.Query(fmt::format("SELECT k.kept_until FROM kept_disks k WHERE k.lineage = ? AND {}"
+                                " AND k.name NOT LIKE '{}%' ORDER BY k.position DESC LIMIT 1",
+                                IsNotBeingRestored(), kAfterMove),
+                    lineage));
+  const double until = newest.empty() ? 0 : newest[0].Real(0);
   TRY(
-      session.Execute("UPDATE instances SET undo_until = ?, version = version + 1 WHERE uuid = ? "
-                      "AND undo_until <> ?",
-                      row.Real(2), current, row.Real(2)));
-  return undo_offers::Write(session, current, InstanceId(row.Text(0)), NodeId(row.Text(1)));
+      session.Execute("UPDATE instances SET undo_until = ?, undo_uuid = '', version = version + 1"
+                      " WHERE uuid = ? AND (undo_until <> ? OR undo_uuid <> '')",
+                      until, current, until));
+  return {};
 }
 
 Result<std::optional<InstanceId>> CurrentInstanceOf(Session& session, const KeptDisks& kept) {
   const auto rows =
-      TRY(session.Query("SELECT uuid FROM instances WHERE lineage IN (?, '') AND namespace = ?"
-                        " AND state IN ('initial', 'creating', 'created', 'error')"
-                        " AND JSON_UNQUOTE(JSON_EXTRACT(spec, '$.lineage')) = ?",
-                        kept.lineage, kept.name_space, kept.lineage));
+      TRY(session.Query("SELECT uuid FROM instances WHERE lineage = ? AND namespace = ?"
+                        " AND state IN ('initial', 'creating', 'created', 'error')",
+                        kept.lineage, kept.name_space));
   if (rows.empty()) return std::nullopt;
   return InstanceId(rows[0].Text(0));
 }
@@ -152,21 +149,7 @@ double SecondsInUse(const Instance& ended, double end) {
   return own + (ended.takes_kept_disks() ? earlier : earlier / 2);
 }
 
-bool IsDisposable(const Instance& instance) {
-  return instance.leased || !instance.member.group.empty();
-}
-
-}  // namespace
-
-Result<bool> IsOnSilentNode(Session& session, const InstanceId& old) {
-  constexpr double kThreeHeartbeats = 30;
-  const auto rows =
-      TRY(session.Query("SELECT 1 FROM instances i JOIN nodes n ON n.name = i.node WHERE i.uuid = ?"
-                        " AND (n.state = 'stopped' OR n.heartbeat < UNIX_TIMESTAMP(NOW(6)) - ?)",
-                        old, kThreeHeartbeats));
-  return !rows.empty();
-}
-
+/// Adds the row for the disks of `ended`, and returns its name.
 Result<std::string> AddKeptDisks(Session& session, const Instance& ended, std::string_view cause,
                                  double at, double until) {
   TRY(LockRow(session, kNamespaceRows, ended.spec.name_space));
@@ -197,13 +180,26 @@ Result<std::string> AddKeptDisks(Session& session, const Instance& ended, std::s
   return name;
 }
 
+bool IsDisposable(const Instance& instance) {
+  return instance.leased || !instance.member.group.empty();
+}
+
+}  // namespace
+
+Result<bool> IsOnSilentNode(Session& session, const InstanceId& old) {
+  constexpr double kThreeHeartbeats = 30;
+  const auto rows =
+      TRY(session.Query("SELECT 1 FROM instances i JOIN nodes n ON n.name = i.node WHERE i.uuid = ?"
+                        " AND (n.state = 'stopped' OR n.heartbeat < UNIX_TIMESTAMP(NOW(6)) - ?)",
+                        old, kThreeHeartbeats));
+  return !rows.empty();
+}
+
 Result<std::optional<std::string>> KeepDeleted(Session& session, EventStore& events,
                                                const Instance& instance) {
   if (!instance.was_built() || IsDisposable(instance)) return std::nullopt;
   const auto node = TRY(session.Query(
-      fmt::format("SELECT n.undo_seconds, UNIX_TIMESTAMP(NOW(6)) FROM nodes n WHERE n.name = ?"
-                  " AND n.undo_seconds > 0 AND NOT {}",
-                  undo_offers::kIsOlderNode),
+      "SELECT undo_seconds, UNIX_TIMESTAMP(NOW(6)) FROM nodes WHERE name = ? AND undo_seconds > 0",
       instance.node));
   if (node.empty()) return std::nullopt;
   const double now = node[0].Real(1);
@@ -246,7 +242,6 @@ Result<void> NoteMoveCompleted(Session& session, EventStore& events, const Insta
 
 Result<void> WithdrawKeptDisks(Session& session, EventStore& events, const KeptDisksFilter& filter,
                                const std::string& reason) {
-  TRY(undo_offers::Follow(session, filter));
   for (const KeptDisks& kept : TRY(SelectKeptDisks(session, filter))) {
     if (filter.name_space) TRY(AddTombstone(session, kept.uuid.value));
     TRY(RemoveRow(session, events, kept, reason));
@@ -255,11 +250,8 @@ Result<void> WithdrawKeptDisks(Session& session, EventStore& events, const KeptD
 }
 
 Result<std::vector<KeptDisks>> KeptDisksStore::List(const KeptDisksFilter& filter) const {
-  using All = std::vector<KeptDisks>;
-  return database_.Transaction<All>([&](Session& session) -> Result<All> {
-    TRY(undo_offers::Follow(session, filter));
-    return SelectKeptDisks(session, filter, IsNotBeingRestored());
-  });
+  return database_.OnOneConnection<std::vector<KeptDisks>>(
+      [&](Session& session) { return SelectKeptDisks(session, filter, IsNotBeingRestored()); });
 }
 
 Result<Instance> KeptDisksStore::FindInstance(const InstanceId& id) const {
@@ -284,9 +276,7 @@ Result<void> KeptDisksStore::Lock(const Instance& wanted) {
     TRY(LockRow(session, kKeptDisksRows, id));
     if (TRY(SelectKeptDisks(session, {.uuid = id}, IsNotBeingRestored())).empty())
       return Fail(Code::kConflict, "the disks of instance {} are no longer kept", id);
-    // The previous release would take a clone for an undo.
-    if (!wanted.takes_kept_disks()) return CheckAllUpgraded(session);
-    if (!TRY(IsInDemand(session, id))) return {};
+    if (!wanted.takes_kept_disks() || !TRY(IsInDemand(session, id))) return {};
     return Fail(Code::kNotReady, "a clone is still copying the disks of instance {}", id);
   });
 }
@@ -387,12 +377,7 @@ Result<std::optional<InstanceId>> KeptDisksStore::RowForDisksOf(const InstanceId
       "SELECT uuid FROM kept_disks WHERE uuid = ? UNION ALL SELECT k.uuid FROM instances h"
       " JOIN kept_disks k ON k.uuid = h.disks_from WHERE h.uuid = ? AND {}",
       kIsHeir);
-  auto rows = TRY(database_.Query(sql, id, id));
-  if (rows.empty() && TRY(undo_offers::AreAbout(database_, id))) {
-    TRY(database_.Transaction<void>(
-        [&](Session& session) { return undo_offers::Follow(session, {.uuid = id}); }));
-    rows = TRY(database_.Query(sql, id, id));
-  }
+  const auto rows = TRY(database_.Query(sql, id, id));
   if (rows.empty()) return std::nullopt;
   return InstanceId(rows[0].Text(0));
 }
@@ -417,9 +402,23 @@ Result<bool> KeptDisksStore::AreWanted(const InstanceId& id) const {
               .empty();
 }
 
-Result<bool> KeptDisksStore::AdoptExpired(const InstanceId& id, std::int64_t seconds) {
-  return database_.Transaction<bool>(
-      [&](Session& session) { return undo_offers::AdoptExpired(session, id, seconds); });
+Result<void> KeptDisksStore::AdoptExpired(const InstanceId& id, std::int64_t seconds) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockRow(session, kInstanceRows, id));
+    const auto rows =
+        TRY(session.Query("SELECT i.updated_at, UNIX_TIMESTAMP(NOW(6)) + ? FROM instances i"
+                          " JOIN namespaces s ON s.name = i.namespace AND s.state = 'created'"
+                          " WHERE i.uuid = ? AND i.keeps_disks",
+                          seconds, id));
+    if (rows.empty()) return {};
+    const double until = rows[0].Real(1);
+    TRY(session.Execute("UPDATE instances SET keeps_disks = FALSE, undo_until = ? WHERE uuid = ?",
+                        until, id));
+    TRY(AddTombstone(session, id.value));
+    for (const Instance& expired : TRY(SelectInstances(session, {.uuid = id})))
+      TRY(AddKeptDisks(session, expired, kAfterDeletion, rows[0].Real(0), until));
+    return {};
+  });
 }
 
 }  // namespace sf::store

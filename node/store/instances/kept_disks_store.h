@@ -78,9 +78,9 @@ class KeptDisksStore {
   Result<std::vector<InstanceId>> HeirsOf(const InstanceId& id) const;
   /// Returns whether the disks have a row, or an instance has them or is getting them.
   Result<bool> AreWanted(const InstanceId& id) const;
-  /// Keeps the disks that release 0.7.0 has set aside after a deadline. Returns false if their
-  /// instance is no longer known.
-  Result<bool> AdoptExpired(const InstanceId& id, std::int64_t seconds);
+  /// Keeps the disks that release 0.7.0 has set aside after a deadline, if their instance is
+  /// still known.
+  Result<void> AdoptExpired(const InstanceId& id, std::int64_t seconds);
 
  private:
   Database& database_;
@@ -96,10 +96,6 @@ inline constexpr const char* kErasedByOwner = "their owner has erased them";
 /// SQL that is true if the instance `h` is a restore from kept disks, and not a clone.
 inline constexpr std::string_view kIsHeir =
     "(h.disks_from <> '' AND JSON_EXTRACT(h.spec, '$.guest_id') IS NOT NULL)";
-
-/// Adds the row for the disks of `ended`, and returns its name.
-Result<std::string> AddKeptDisks(Session& session, const Instance& ended, std::string_view cause,
-                                 double at, double until);
 
 /// Keeps the disks of `instance`, as it was before its deletion began, unless it is meant to be
 /// thrown away. Returns their name if they are kept.

@@ -5,7 +5,6 @@
 
 #include "node/base/json_text.h"
 #include "node/store/instances/instance_store.h"
-#include "node/store/instances/lineage_copies.h"
 #include "node/store/instances/snapshot_schedules.h"
 #include "node/store/select.h"
 
@@ -22,15 +21,14 @@ Lineage LineageWith(const Instance& instance) {
   return {.uuid = LineageOf(instance), .instance = instance.uuid, .snapshots = instance.snapshots};
 }
 
-/// An instance that an earlier release has made has no row yet.
-Result<void> WriteLineage(Session& session, const Lineage& lineage, bool has_copies) {
+Result<void> WriteLineage(Session& session, const Lineage& lineage) {
   TRY(session.Execute(
       "INSERT INTO lineages (uuid, instance_uuid, snapshot_schedule, last_interfaces, has_copies)"
-      " VALUES (?, ?, ?, ?, ?) ON DUPLICATE KEY UPDATE instance_uuid = VALUES(instance_uuid),"
+      " VALUES (?, ?, ?, ?, FALSE) ON DUPLICATE KEY UPDATE instance_uuid = VALUES(instance_uuid),"
       " snapshot_schedule = VALUES(snapshot_schedule), last_interfaces = VALUES(last_interfaces),"
-      " has_copies = VALUES(has_copies)",
+      " has_copies = FALSE",
       lineage.uuid, lineage.instance, ScheduleText(lineage.snapshots),
-      JsonText(Encoded(lineage.last_interfaces)), has_copies));
+      JsonText(Encoded(lineage.last_interfaces))));
   return {};
 }
 
@@ -40,18 +38,18 @@ Result<void> WriteLineage(Session& session, const Lineage& lineage, bool has_cop
 Result<void> LineageStore::Lock(const Instance& then) {
   TRY(database_.Execute(
       "INSERT INTO lineages (uuid, instance_uuid, snapshot_schedule, last_interfaces, has_copies)"
-      " VALUES (?, ?, '', '[]', TRUE)"
+      " VALUES (?, ?, '', '[]', FALSE)"
       " ON DUPLICATE KEY UPDATE lock_count = lock_count + 1",
       LineageOf(then), then.uuid));
-  return lineage_copies::Lock(database_, LineageOf(then));
+  return {};
 }
 
 Result<Lineage> LineageStore::FindEnded(const Instance& then) const {
   return database_.OnOneConnection<Lineage>([&](Session& session) -> Result<Lineage> {
     Lineage lineage{.uuid = LineageOf(then)};
     const auto rows =
-        TRY(session.Query("SELECT instance_uuid, NULLIF(snapshot_schedule, ''), last_interfaces,"
-                          " has_copies FROM lineages WHERE uuid = ?",
+        TRY(session.Query("SELECT instance_uuid, NULLIF(snapshot_schedule, ''), last_interfaces"
+                          " FROM lineages WHERE uuid = ?",
                           lineage.uuid));
     if (rows.empty()) return Fail(Code::kInternal, "lineage {} is not locked", lineage.uuid);
     const Row& row = rows.front();
@@ -59,13 +57,11 @@ Result<Lineage> LineageStore::FindEnded(const Instance& then) const {
     TRY(ReadColumn(row, 1, lineage.snapshots));
     TRY(DecodeInto(nlohmann::json::parse(row.Text(2), nullptr, /*allow_exceptions=*/false),
                    lineage.last_interfaces, "the last interfaces"));
-    if (row.Integer(3) != 0) TRY(lineage_copies::Read(session, then, lineage));
     return lineage;
   });
 }
 
 Result<std::int64_t> LineageStore::Reap(int limit) {
-  TRY(lineage_copies::ReleaseDeletedSnapshots(database_));
   const auto rows = TRY(database_.Query(
       fmt::format("SELECT l.uuid, l.instance_uuid FROM lineages l WHERE {} LIMIT ?", kIsUnused),
       limit));
@@ -77,16 +73,14 @@ Result<std::int64_t> LineageStore::Reap(int limit) {
 }
 
 Result<void> JoinLineage(Session& session, const Instance& made) {
-  const bool has_copies = TRY(lineage_copies::WriteAtCreation(session, made));
-  return WriteLineage(session, LineageWith(made), has_copies);
+  return WriteLineage(session, LineageWith(made));
 }
 
 Result<void> SetLineageSchedule(Session& session, const InstanceId& id,
                                 const std::optional<SnapshotSchedule>& schedule) {
   for (Instance& instance : TRY(SelectInstances(session, {.uuid = id}))) {
     instance.snapshots = schedule;
-    const bool has_copies = TRY(lineage_copies::WriteSchedule(session, instance));
-    TRY(WriteLineage(session, LineageWith(instance), has_copies));
+    TRY(WriteLineage(session, LineageWith(instance)));
   }
   // The caches of the nodes follow the row of the instance.
   TRY(session.Execute("UPDATE instances SET version = version + 1 WHERE uuid = ?", id));
@@ -99,8 +93,7 @@ Result<void> LeaveLineage(Session& session, const Instance& last) {
   for (const Interface& nic : last.interfaces) {
     if (nic.state != "deleted") lineage.last_interfaces.emplace_back(nic).metadata.clear();
   }
-  const bool has_copies = TRY(lineage_copies::WriteAtEnd(session, lineage));
-  return WriteLineage(session, lineage, has_copies);
+  return WriteLineage(session, lineage);
 }
 
 }  // namespace sf::store

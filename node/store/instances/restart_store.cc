@@ -9,7 +9,6 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/insert.h"
 #include "node/store/instances/instance_store.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/store/records.h"
 #include "node/store/row_lock.h"
 #include "node/types/action.h"
@@ -125,7 +124,6 @@ Result<void> RestartStore::LockResources(const Instance& old, const NodeId& node
 Result<void> RestartStore::Begin(const Instance& old, const Instance& successor,
                                  const Restart& restart) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(CheckAllUpgraded(session));
     TRY(InsertReservation(session, old, successor));
     if (restart.wish.interfaces) TRY(ReserveAddresses(session, old, successor));
     TRY(WriteRestart(session, old.uuid, restart));

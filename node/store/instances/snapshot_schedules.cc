@@ -5,7 +5,6 @@
 #include "node/store/images/snapshot_series.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/instances/lineage_store.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
@@ -25,7 +24,7 @@ Result<LockedSchedule> ReadLocked(Session& session, const InstanceId& id) {
   for (const Row& row :
        TRY(session.Query(fmt::format("SELECT {}, UNIX_TIMESTAMP(NOW(6)), i.state = 'delete-wait'"
                                      " FROM instances i WHERE i.uuid = ? AND i.state <> 'deleted'",
-                                     lineage_copies::kScheduleOfInstance),
+                                     kScheduleOfInstance),
                          id))) {
     TRY(ReadColumn(row, 0, locked.schedule));
     locked.now = row.Real(1);
@@ -73,8 +72,6 @@ Result<void> SnapshotScheduleStore::Set(const InstanceId& id,
     std::optional<SnapshotSchedule> schedule;
     NewEvent event{Action::kScheduleRemoved, id};
     if (wanted) {
-      // Release 0.7.0 would drop the time of day.
-      if (wanted->at) TRY(CheckAllUpgraded(session));
       schedule = WithSettings(locked.schedule.value_or(SnapshotSchedule()), *wanted, locked.now);
       event = {Action::kScheduleSet, id, {{"every", wanted->every_s}, {"keep", wanted->keep}}};
     }

@@ -15,7 +15,6 @@
 #include "node/store/networks/interface_store.h"
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/node_store.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/types/action.h"
 #include "node/types/error.h"
 
@@ -23,11 +22,10 @@ namespace sf::store {
 namespace {
 
 Result<void> SetPublished(Session& session, const Interface& interface) {
-  const std::string column = TRY(ToColumn(session, interface.published));
   TRY(
       session.Execute("UPDATE interfaces SET published = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      column, interface.uuid));
+                      ToText(interface.published), interface.uuid));
   return {};
 }
 
@@ -100,12 +98,6 @@ Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, PortRa
 }
 
 }  // namespace
-
-Result<std::string> ToColumn(Session& session, const std::vector<PublishedPort>& published) {
-  if (!std::ranges::all_of(published, &PortRange::is_single, &PublishedPort::range))
-    TRY(CheckAllUpgraded(session));
-  return ToText(published);
-}
 
 std::string ToText(const std::vector<PublishedPort>& published) {
   std::vector<std::string> words;

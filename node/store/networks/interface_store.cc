@@ -15,7 +15,6 @@
 #include "node/store/networks/lan_rules.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/node_store.h"
-#include "node/store/nodes/upgrade.h"
 #include "node/store/row_lock.h"
 #include "node/store/select.h"
 #include "node/types/action.h"
@@ -34,10 +33,7 @@ std::string RandomMac() {
   return fmt::format("02:00:00:{:.2}:{:.2}:{:.2}", random, random.substr(2), random.substr(4));
 }
 
-Result<std::string> ToColumn(Session& session, const AdmittedPorts& ports) {
-  if (HasRange(ports)) TRY(CheckAllUpgraded(session));
-  return ToString(ports, " ");
-}
+std::string ToColumn(const AdmittedPorts& ports) { return ToString(ports, " "); }
 
 std::string ToColumn(const Sources& from) {
   return fmt::to_string(fmt::join(from.netblocks(), " "));
@@ -47,7 +43,7 @@ std::string ToColumn(const Sources& from) {
 Result<void> InsertInterface(Session& session, const LockedNetwork& network, Interface& interface,
                              const std::string& mac) {
   interface.is_mac_chosen = !mac.empty();
-  const std::string ports = TRY(ToColumn(session, interface.open_ports));
+  const std::string ports = ToColumn(interface.open_ports);
   for (int attempt = 1;; ++attempt) {
     interface.mac = mac.empty() ? RandomMac() : mac;
     if (network.lan) {
@@ -132,11 +128,10 @@ Result<void> CheckAddressLimit(Session& session, const InstanceId& instance) {
 Result<void> SetFloating(Session& session, const InterfaceId& id, const std::string& address,
                          const AdmittedPorts& open_ports = {},
                          const Sources& from = Sources::All()) {
-  const std::string ports = TRY(ToColumn(session, open_ports));
   TRY(
       session.Execute("UPDATE interfaces SET floating = ?, open_ports = ?, floating_from = ?,"
                       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                      address, ports, ToColumn(from), id));
+                      address, ToColumn(open_ports), ToColumn(from), id));
   return {};
 }
 

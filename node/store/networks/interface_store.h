@@ -80,8 +80,6 @@ Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& 
 /// public port has "=". In rows of 0.6.0 with a "|", only the column `published_from` has the
 /// sources.
 std::string ToText(const std::vector<PublishedPort>& published);
-/// Returns that text, or kConflict if a node that still runs could not read it.
-Result<std::string> ToColumn(Session& session, const std::vector<PublishedPort>& published);
 std::vector<PublishedPort> ParsePublished(const std::string& text);
 NewEvent PublishedEvent(const EventObject& owner, const PublishedPort& port);
 NewEvent UnpublishedEvent(const EventObject& owner, PortRange port, Protocol protocol);

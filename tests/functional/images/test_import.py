@@ -101,16 +101,6 @@ class Import(SfTest):
         self.client.call("DELETE", "/groups/web")
         self.client.delete(self.client.show("box")["uuid"])
 
-    def test_during_an_upgrade_nothing_is_detected(self):
-        self.cluster.bed.sql(self.node.database,
-                             "CREATE TEMPORARY TABLE older SELECT * FROM nodes LIMIT 1;"
-                             "UPDATE older SET name = 'older', knows_schema = 61, state = 'stopped';"
-                             "INSERT INTO nodes SELECT * FROM older")
-        self.addCleanup(self.cluster.bed.sql, self.node.database, "DELETE FROM nodes WHERE name = 'older'")
-        made = self.client.call("POST", "/instances", self.request("box", self.partitioned()))
-        self.assertFalse(self.has_uefi(made))
-        self.client.delete(made["uuid"])
-
     def test_the_recipe_of_the_manual_boots_a_uefi_guest_with_its_addresses(self):
         self.partitioned(size=64 * MB)
         # The firmware's shell starts the kernel of the tiny guest.

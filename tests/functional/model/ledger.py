@@ -81,8 +81,6 @@ class Versions:
 class Ledger:
     def __init__(self, clients, rng, counts):
         self.clients, self.rng, self.counts = clients, rng, counts
-        # Releases before 0.8.0 keep only the disks that the last replacement has ended, and list none.
-        self.lists_kept = "/kept-disks" in clients["system"].call("GET", "/openapi.json")["paths"]
         self.kept = []  # the machines whose disks are kept, in the order of their ends
         self.machines = {}  # by owner and name
         self.deleted = []  # machines that have left named snapshots
@@ -98,7 +96,7 @@ class Ledger:
             del files[0]
 
     def listed(self, owner):
-        kept = self.clients[owner].call("GET", "/kept-disks", {"namespace": owner}) if self.lists_kept else []
+        kept = self.clients[owner].call("GET", "/kept-disks", {"namespace": owner})
         return {one["uuid"]: one for one in kept}
 
     def present_name(self, kept):
@@ -139,9 +137,7 @@ class Ledger:
         del self.machines[machine.owner, machine.name]
         if machine.snapshots and can_return:
             self.deleted.append(machine)
-        if not self.lists_kept:
-            self.kept = [one for one in self.kept if one.lineage is not machine.lineage]
-        elif can_return and not is_purged:
+        if can_return and not is_purged:
             self.keep(machine)
 
     def newest(self, actor, full_name):
@@ -159,8 +155,7 @@ class Ledger:
         for owner, client in self.clients.items():
             self.check_disks(owner, client)
             self.check_files(owner, client)
-            if self.lists_kept:
-                self.check_kept(owner)
+            self.check_kept(owner)
 
     def check_kept(self, owner):
         def is_settled(machine):

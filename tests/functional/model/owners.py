@@ -92,8 +92,7 @@ class Owners(contextlib.AbstractContextManager):
         for instance in self.admin.call("DELETE", "/instances", everything):
             self.admin.wait(instance, "deleted")
         self.admin.call("DELETE", "/artifacts", everything)
-        listed = self.admin.request("GET", f"/kept-disks?namespace={namespace}")
-        for kept in listed.json if listed.status == 200 else ():  # Release 0.7.0 has none.
+        for kept in self.admin.call("GET", f"/kept-disks?namespace={namespace}"):
             self.admin.call("DELETE", f"/kept-disks/{kept['uuid']}")
 
     def play(self, steps):

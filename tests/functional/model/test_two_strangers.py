@@ -24,12 +24,11 @@ class Histories(test_bytes.WithoutGuests):
         with Owners(self.nodes, seed, self.counts) as owners, Stranger(owners) as stranger:
             owners.make_one_of_everything()
             owners.play(STEPS)
-            kept = owners.admin.request("GET", f"/kept-disks?namespace={owners.tenant}")
+            kept = owners.admin.call("GET", f"/kept-disks?namespace={owners.tenant}")
             stranger.try_everything()
-            if kept.status == 200:  # Release 0.7.0 has none.
-                left = owners.clients[owners.tenant].call("GET", "/kept-disks")
-                self.assertEqual([one["uuid"] for one in kept.json], [one["uuid"] for one in left])
-                self.assertTrue(left)
+            left = owners.clients[owners.tenant].call("GET", "/kept-disks")
+            self.assertEqual([one["uuid"] for one in kept], [one["uuid"] for one in left])
+            self.assertTrue(left)
         print(f"\nseed {seed}: {list(stranger.leaks) or 'no leaks'}", end=" ", flush=True)
         return owners.story, stranger.leaks
 

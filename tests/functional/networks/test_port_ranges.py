@@ -165,20 +165,6 @@ class Ranges(PortsTest):
         self.assertEqual((["300-400/tcp"], [entry(100, 200, **{"from": [OFFICE]})]),
                          (self.nic()["open_ports"], self.nic()["published"]))
 
-    def test_what_an_older_node_would_misread_waits_for_its_upgrade(self) -> None:
-        self.box()
-        self.do("group create web 1 128 -d 1 --keep 0 -f front --ports 22")
-        self.bed.sql(self.node.database, "CREATE TEMPORARY TABLE older SELECT * FROM nodes LIMIT 1;"
-                                         "UPDATE older SET name = 'older', knows_schema = 61, state = 'stopped';"
-                                         "INSERT INTO nodes SELECT * FROM older")
-        self.addCleanup(self.bed.sql, self.node.database, "DELETE FROM nodes WHERE name = 'older'")
-        for line in ("instance float box --ports 100-200", "instance publish box 100-200", "group publish web 100-200",
-                     "instance create new 1 128 -d 1 -f front --ports 100-200",
-                     "group set web -f front --ports 100-200", f"group set web -f front --ports 22 --from {OFFICE}",
-                     f"group create new 1 128 -d 1 --keep 0 -f front --ports 22 --from {OFFICE}"):
-            self.assertIn("upgrade of these nodes: older", self.fails(REFUSED, *line.split()), line)
-        self.do(f"instance float box --ports 22 --from {OFFICE}", "group publish web 100")
-
 
 @gate
 class SharedAddress(SfCommands, ThreeNodes):

@@ -24,11 +24,16 @@ class OldCluster(SfCommands, ThreeNodes):
     options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": "16"}
     commit = PREVIOUS
 
+    @staticmethod
+    def programs_of(commit: str) -> pathlib.Path:
+        unpacked = ROOT / "build" / commit / "unpacked"
+        package = subprocess.check_output([ROOT / "tests/package/of", commit], text=True).strip()
+        subprocess.check_call(["dpkg-deb", "-x", package, unpacked])
+        return unpacked / "usr/bin"
+
     @classmethod
     def setUpClass(cls) -> None:
-        cls.programs = ROOT / "build" / cls.commit / "unpacked/usr/bin"
-        package = subprocess.check_output([ROOT / "tests/package/of", cls.commit], text=True).strip()
-        subprocess.check_call(["dpkg-deb", "-x", package, cls.programs.parents[1]])
+        cls.programs = cls.programs_of(cls.commit)
         super().setUpClass()
 
     @classmethod
@@ -101,13 +106,13 @@ class PreviousRelease(OldCluster):
         self.expect_sources({80: [], 22: [OFFICE], 2222: [OFFICE]})
 
         # CheckAllUpgraded() writes this row.
-        self.bed.sql(self.database, "INSERT IGNORE INTO schema_version VALUES (27, 0)")
+        self.bed.sql(self.database, "INSERT IGNORE INTO schema_version VALUES (28, 0)")
         for node in self.nodes:
             node.stop()
             node.program = old_node
         other.start(wait=False)
         self.assertEqual(1, other.ended())
-        self.assertIn("schema version 27 is too new", other.tail())
+        self.assertIn("schema version 28 is too new", other.tail())
         done = self.node.tool("restore", "--replace", "/srv/previous.backup")
         self.assertEqual(0, done.returncode, done)
         for node in self.nodes:
@@ -158,6 +163,45 @@ class UndosDuringAnUpgrade(OldCluster):
 
 
 @slow
+class CopiesOfLineages(OldCluster):
+    """Release 0.7.0 kept the last ports and the schedule in snapshots, and 0.8.0 in both places."""
+
+    prefix, port, commit, hosts = "copies", 18490, "9dfdefdf", ("h1",)
+    options = {}
+
+    def test_a_port_stays_closed_whichever_of_them_has_closed_it(self) -> None:
+        self.node, = self.nodes
+        self.client = self.node.client()
+        self.client.call("POST", "/networks", {"name": "front", "netblock": "10.8.0.0/24"})
+        names = ("by-070", "by-080", "by-both")
+
+        def narrow_and_delete(name: str) -> None:
+            self.client.call("DELETE", f"/instances/{name}/ports/80")
+            self.client.call("PUT", f"/instances/{name}/snapshot-schedule", {"every": 86400, "keep": 5})
+            self.client.wait(self.client.call("DELETE", f"/instances/{name}")["uuid"], "deleted")
+
+        for name in (*names, "running"):
+            self.client.wait(self.client.create(name, **BLANK, ports=[{"port": 80}, RESTRICTED],
+                                                snapshots={"every": 86400, "keep": 2})["uuid"], "created")
+            self.client.take_named_snapshot(name, "first")
+        narrow_and_delete("by-070")
+        self.restart_as(self.node, self.programs_of(PREVIOUS) / "sf-node")
+        narrow_and_delete("by-080")
+        self.client.delete(self.client.show("by-both")["uuid"])
+        self.restart_as(self.node, self.programs / "sf-node")
+        self.old_sf("--async", "block", "instance", "restore", "by-both", "first")
+        narrow_and_delete("by-both")
+
+        self.restart_as(self.node, TODAY)
+        self.assertEqual(2, self.client.show("running")["snapshots"]["keep"])
+        for name in names:
+            self.sf("--async", "block", "instance", "restore", name, "first")
+            instance = self.client.show(name)
+            self.assertEqual(([{**RESTRICTED, "to": 22}], 5),
+                             (instance["interfaces"][0]["published"], instance["snapshots"]["keep"]), name)
+
+
+@slow
 class WhatIsKept(OldCluster):
     """Release 0.6.0 had other defaults. It is upgraded with all daemons stopped."""
 
@@ -184,7 +228,7 @@ class WhatIsKept(OldCluster):
         self.node.start()
         other.start(wait=False)
         self.assertEqual(1, other.ended())
-        self.assertIn("schema version 26 is too new", other.tail())
+        self.assertIn("schema version 27 is too new", other.tail())
         self.restart_as(other, TODAY)
 
         self.client.call("POST", "/artifacts/private/share")

@@ -187,7 +187,7 @@ class Upgrade(TwoReleases):
             self.follow(ONCE, self.nodes[0])
             for words in EACH:
                 self.follow(words, self.nodes[0])
-            self.assertEqual((26, steps + 2), (self.version(), self.steps()))
+            self.assertEqual((27, steps + 2), (self.version(), self.steps()))
             self.assert_served()
             self.restart(self.nodes[1], NOW)  # the old release also starts on the new schema
             self.wait_well()

@@ -11,9 +11,6 @@ TYPES = {"string": str, "integer": int, "boolean": bool, "object": dict, "array"
 # Logins become events some seconds later, so a checksum of the whole table would change by itself.
 EVENTS_OF_CHANGES = "events WHERE action NOT LIKE 'login.%'"
 SUM_OF_EVENTS = f"SELECT COUNT(*), SUM(CRC32(CONCAT(id, message))) FROM {EVENTS_OF_CHANGES}"
-# Likewise, a periodic job clears has_copies of a deleted instance's lineage.
-SUM_OF_LINEAGES = ("SELECT COUNT(*), SUM(CRC32(CONCAT_WS(' ', uuid, instance_uuid, snapshot_schedule, last_interfaces,"
-                   " lock_count))) FROM lineages")
 
 
 class Description:
