@@ -66,6 +66,7 @@ struct DomainSpec {
   std::vector<DomainDisk> disks;
   std::vector<DomainInterface> interfaces;
   Endpoint console;
+  std::string console_socket;  ///< If it is set, the built-in template uses it instead.
   std::string console_log;
   VdiType vdi_type = VdiType::kVnc;
   Endpoint vdi;

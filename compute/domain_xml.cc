@@ -220,6 +220,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"interfaces", Interfaces(spec)},
       {"console_address", spec.console.address},
       {"console_port", spec.console.port},
+      {"console_socket", Optional(!spec.console_socket.empty(), spec.console_socket)},
       {"console_log", spec.console_log},
       {"vdi_type", spec.vdi_type == VdiType::kVnc ? "vnc" : "spice"},
       {"vdi_address", spec.vdi.address},
@@ -247,6 +248,17 @@ std::string LackForDevices(const Templates& templates) {
   spec.pci_devices = {{.functions = {{"0000:01:00.0", "10de:2684"}}, .memory_mb = 1 << 20}};
   const auto xml = DomainXml(spec, templates);
   return xml ? "" : xml.error().message;
+}
+
+bool HasConsolePort(const std::string& domain_xml) {
+  return !XmlDocument(domain_xml).Element("/domain/devices/serial[@type='tcp']").empty();
+}
+
+bool AlwaysOpensConsolePort(const Templates& templates, Architecture architecture) {
+  DomainSpec spec;
+  spec.architecture = architecture;
+  spec.console_socket = "/socket";
+  return HasConsolePort(DomainXml(spec, templates).value_or(""));
 }
 
 std::string LackForWindows(const Templates& templates) {

@@ -43,4 +43,9 @@ std::string LackForWindows(const Templates& templates);
 /// and that domain.xml can describe a guest of this architecture.
 Result<void> CheckDomainTemplate(const Templates& templates, Architecture architecture);
 
+/// Whether the serial console of this domain listens on TCP.
+bool HasConsolePort(const std::string& domain_xml);
+/// Whether the operator's copy of the template ignores DomainSpec::console_socket.
+bool AlwaysOpensConsolePort(const Templates& templates, Architecture architecture);
+
 }  // namespace sf::compute

@@ -26,6 +26,8 @@ class InstanceFiles {
   std::filesystem::path open_config_drive() const { return folder_ / "config.open.iso"; }
   std::filesystem::path domain_xml() const { return folder_ / "domain.xml"; }
   std::filesystem::path console_log() const { return folder_ / "console.log"; }
+  /// It exists while QEMU runs, unless the console has a TCP port.
+  std::filesystem::path console_socket() const { return folder_ / "tty.socket"; }
   std::filesystem::path nvram() const { return folder_ / "nvram.fd"; }
   /// It is here only while the instance has no domain: see tpm.h.
   std::filesystem::path tpm_state() const { return folder_ / "tpm.state"; }

@@ -9,6 +9,7 @@ sf_library(sf_net
   guest_door.cc
   guest_nics.cc
   host_guard.cc
+  lan_guard.cc
   listening_ports.cc
   mesh.cc
   nat_rules.cc

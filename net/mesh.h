@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ struct MeshSettings {
   std::uint64_t bandwidth = 0;        ///< of each guest's NIC, in bytes a second; 0: no limit
   std::uint16_t gossip_port = 0;      ///< WireGuard listens on the next one
   std::filesystem::path folder = {};  ///< for the files of WireGuard
+  int api_port = 0;
+  std::optional<IpAddress> publish_address = {};
 };
 
 using Vni = std::uint32_t;

@@ -4,7 +4,7 @@
 set(SF_TEXTS backup.xml dnsmasq.conf domain.xml egress.nft gateway.nft guest.nft images.conf)
 set(SF_FIXED_TEXTS any_address.nft bridges.nft database.nft gateway_guard.nft mesh.nft ports.nft public.nft
     connections.nft publish.nft shield.nft dnsmasq6.conf forwarding6.nft gateway6.nft guest6.nft lan_guest.nft
-    isolated.nft sources.nft self_test.xml)
+    lan_guard.nft isolated.nft sources.nft self_test.xml)
 
 set(builtin ${CMAKE_CURRENT_BINARY_DIR}/builtin_texts.cc)
 list(TRANSFORM SF_TEXTS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE text_paths)

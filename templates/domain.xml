@@ -166,7 +166,7 @@
     <!-- The format is always given: QEMU must never guess it from what a guest wrote there. -->
     {{#disks}}
     <disk type='file' device='{{device}}'>
-      <driver name='qemu' type='{{format}}' cache='{{cache}}' io='native' discard='unmap'{{#virtio}} iothread='1'{{/virtio}}/>
+      <driver name='qemu' type='{{format}}' cache='{{cache}}' io='native' discard='unmap' detect_zeroes='unmap'{{#virtio}} iothread='1'{{/virtio}}/>
       <source file='{{path}}'/>
       {{#backing}}
       <!-- Shared with other guests, so QEMU's user may read it and does not come to own it. -->
@@ -228,16 +228,20 @@
     {{/interfaces}}
 
     <!-- One serial port for two readers: whoever connects, and a log that virtlogd keeps. QEMU
-         listens without waiting, so a guest starts with nobody connected. -->
+         listens without waiting, so a guest starts with nobody connected. It asks for no password, so
+         the port exists only with CONSOLE_ADDRESS. -->
+    {{#console_socket}}
+    <serial type='unix'>
+      <source mode='bind' path='{{.}}'/>
+    {{/console_socket}}
+    {{^console_socket}}
     <serial type='tcp'>
       <source mode='bind' host='{{console_address}}' service='{{console_port}}'/>
       <protocol type='raw'/>
+    {{/console_socket}}
       <log file='{{console_log}}' append='on'/>
       <target port='0'/>
     </serial>
-    <console type='tcp'>
-      <target type='serial' port='0'/>
-    </console>
 
     <!-- Without a password nobody is let in: each viewer is given one of its own, for minutes. -->
     <graphics type='{{vdi_type}}' port='{{vdi_port}}' autoport='no' passwd=''>

@@ -133,7 +133,7 @@ InstanceView View(const Instance& instance) {
   view.delete_after_s = LifetimeOf(instance);
   view.delete_at = IfSet(DeletionTimeOf(instance));
   view.lease = instance.leased;
-  view.console_port = IfSet(instance.console_port);
+  view.console_port = instance.has_console_socket ? 0 : IfSet(instance.console_port);
   view.vdi_port = IfSet(instance.vdi_port);
   view.metadata = instance.metadata;
   view.version = instance.version;
@@ -342,6 +342,11 @@ KeyGrantsView View(const KeyGrants& grants, const Caller& reader) {
         {trust.name_space.value, trust.trusted.value, ViewOfGrantor(trust.set_by, reader)});
   }
   return view;
+}
+
+KeyDeletionView View(const DeletedKey& deletion, const Caller& reader) {
+  const KeyGrantsView deleted = View(deletion.deleted, reader);
+  return {View(deletion.kept, reader), deleted.keys, deleted.trusts};
 }
 
 NodeView View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows) {

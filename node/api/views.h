@@ -48,6 +48,7 @@ NamespaceView View(const Namespace& space);
 /// These hide the names of keys in namespaces that `reader` does not manage.
 KeyView View(const KeyHistory& history, const Caller& reader);
 KeyGrantsView View(const KeyGrants& grants, const Caller& reader);
+KeyDeletionView View(const DeletedKey& deletion, const Caller& reader);
 NodeView View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows);
 GossipView View(const MemberView& member, const ClusterView& cluster);
 EventView View(const Event& event);

@@ -15,6 +15,7 @@
 #include "net/guest_nics.h"
 #include "net/host_guard.h"
 #include "net/ipv6_forwarding.h"
+#include "net/lan_guard.h"
 #include "net/public_ports.h"
 #include "net/vxlan_mesh.h"
 #include "net/wireguard.h"
@@ -79,6 +80,7 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
   TRY(net::Ipv6Forwarding(cluster_id, templates).Clear());
   TRY(mesh.KeepNodeLink({}, kernel));
   TRY(net::HostGuard(settings, templates).Keep({}));
+  TRY(net::LanGuard(settings, templates).Keep({}));
   TRY(net::WireGuard(settings).RemoveLink());
   for (const auto& [vni, network] : found) {
     done.push_back(fmt::format("mesh {} of network {}", vni, network));
@@ -267,7 +269,8 @@ Result<void> LeaveCluster(const Invocation& invocation, bool force) {
       "in {}.\n",
       config.storage_path.string());
   if (cluster_stays)
-    fmt::print("To revoke its access, run this on a node: sudo sf-node rotate-secrets\n");
+    fmt::print(
+        "To revoke its access, run this on a node: sudo sf-node rotate-secrets --authority\n");
   if (!shortage.empty()) fmt::print("Now {}. {}\n", shortage, kHowToAddReplica);
   return {};
 }

@@ -223,6 +223,12 @@ Finding CheckTemplates(const Config& config) {
       checked = std::unexpected(names.error());
   }
   if (checked) checked = net::CheckNicTemplate(*templates);
+  if (checked && !config.has_console_ports &&
+      compute::AlwaysOpensConsolePort(*templates, config.guest_architecture)) {
+    return {"templates", Verdict::kNote,
+            "with your domain.xml, every account on this machine can open all serial consoles",
+            "copy the element <serial> from the built-in text, and remove <console>"};
+  }
   if (checked) return {"templates", Verdict::kOk, "valid", ""};
   return {"templates", Verdict::kFailed, checked.error().message,
           "fix the copy in TEMPLATE_PATH, or remove it to use the built-in text"};

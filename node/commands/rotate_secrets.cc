@@ -61,6 +61,7 @@ Result<void> ApplyDatabasePassword(store::Database& database) {
 
 struct RotationFlags {
   bool authority = false;
+  bool keep_authority = false;
   bool yes = false;
 };
 
@@ -79,6 +80,7 @@ class SecretsRotation {
   Result<void> PrintWhatRemains() const;
 
  private:
+  Result<void> CheckAuthorityMayStay() const;
   Result<void> PrepareDatabase();
   void MakeSpares();
   Result<void> TakeStep(const std::string& done);
@@ -137,7 +139,20 @@ Result<void> SecretsRotation::AwaitStep() {
   return AwaitEach([this](const NodeRecord& node) { return node.rotation == secrets_.rotation; });
 }
 
+Result<void> SecretsRotation::CheckAuthorityMayStay() const {
+  const std::string& authority = secrets_.authority.used;
+  if (flags_.keep_authority || authority.empty() ||
+      TRY(store_.nodes.LastDeletionTime()) < TRY(http::CreationTime(authority)))
+    return {};
+  return Fail(Code::kConflict,
+              "a deleted machine still has the key of the certificate authority, with which it can "
+              "pose as a node and collect the keys of clients. Add --authority to replace it; all "
+              "clients must then log in again. If that machine is wiped, add --keep-authority");
+}
+
 Result<void> SecretsRotation::Prepare() {
+  if (flags_.authority && flags_.keep_authority)
+    return Fail(Code::kInvalid, "--authority cannot be combined with --keep-authority");
   secrets_ = TRY(store::ReadSharedSecrets(store_.database));
   // An interrupted run may have begun to change it.
   new_authority_ = flags_.authority || !secrets_.authority.spare.empty();
@@ -146,6 +161,7 @@ Result<void> SecretsRotation::Prepare() {
                 "sf-node setup did not create this cluster's certificates: omit --authority and "
                 "see docs/https.md");
   }
+  if (!new_authority_) TRY(CheckAuthorityMayStay());
   for (const NodeRecord& node : TRY(store_.nodes.List())) nodes_.emplace(node.name, node);
   if (!nodes_.contains(NodeId(config_.node_name)))
     return Fail(Code::kConflict, "this machine is not a node: run this command on a node");
@@ -259,9 +275,7 @@ Result<void> SecretsRotation::PrintWhatRemains() const {
       fmt::join(keys, ", "));
   if (!new_authority_ && !secrets_.authority.used.empty()) {
     fmt::print(
-        "* The certificate authority. Anyone with a deleted machine or an old backup can "
-        "impersonate\n"
-        "  a node and collect client keys. Pass --authority to replace it.\n"
+        "* The certificate authority. Old backups have its key; --authority replaces it.\n"
         "  Its fingerprint is {}\n",
         fingerprint);
   }
@@ -297,6 +311,8 @@ Command RotateSecretsCommand() {
               "Guests keep running.",
           .parameters = {{"--authority", &flags->authority,
                           "also replace the certificate authority; clients must then log in again"},
+                         {"--keep-authority", &flags->keep_authority,
+                          "keep it, although a machine that was deleted has its key"},
                          YesFlag(flags->yes)},
           .run = [flags](const Invocation& invocation) {
             return RotateSecrets(invocation.config, *flags);

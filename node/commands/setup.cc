@@ -55,6 +55,7 @@ struct SetupFlags : NodeFlags {
   std::string from;
   bool yes = false;
   bool dry_run = false;
+  bool allow_plain_sql = false;
   std::optional<std::string> public_ports;  ///< unset: they stay as they are
 };
 
@@ -99,6 +100,10 @@ void PrintPlan(const Config& config, const std::string& cluster) {
   fmt::print("\n");
 }
 
+bool IsLoopbackHost(const std::string& host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
 Result<void> CheckCanInvite(const Config& config) {
   if (config.api_tls_cert != NodeCertificatePath(config.storage_path)) {
     return Fail(Code::kConflict, "this node's certificates were not created by sf-node setup");
@@ -107,7 +112,7 @@ Result<void> CheckCanInvite(const Config& config) {
     return Fail(Code::kConflict, "this node's gossip key is in a file (GOSSIP_KEY_FILE)");
   }
   for (const auto& [name, port] : config.sql.hosts) {
-    if (name == "localhost" || name == "::1" || name.starts_with("127.")) {
+    if (IsLoopbackHost(name)) {
       return Fail(Code::kConflict, "SQL_URL points to {}, which other machines cannot reach", name);
     }
   }
@@ -216,6 +221,23 @@ bool HasNoCluster(const Config& config) {
   return config.sql.hosts.empty() || store::HasTables(OpenStore(config)->database) == false;
 }
 
+bool HasCluster(const Config& config) {
+  return !config.sql.hosts.empty() && store::HasTables(OpenStore(config)->database) == true;
+}
+
+/// The database gets all secrets of the cluster.
+Result<void> CheckSqlIsEncrypted(const Config& config) {
+  if (!config.sql_tls_ca.empty() || IsOwnDatabase(config)) return {};
+  for (const auto& [name, port] : config.sql.hosts) {
+    if (IsLoopbackHost(name) || IsOwnAddress(name)) continue;
+    return Fail(Code::kConflict,
+                "the cluster's secrets would travel to the database at {} in clear text: add "
+                "--sql-tls-ca FILE with the CA of that server, or --allow-plain-sql",
+                name);
+  }
+  return {};
+}
+
 /// Returns nothing without --from.
 Result<std::optional<Revival>> FindRevival(const Invocation& invocation, const SetupFlags& flags,
                                            const Result<ClusterSecrets>& known) {
@@ -259,6 +281,10 @@ Result<void> SetUp(const Invocation& invocation, const SetupFlags& flags) {
   const auto known = RecallSecrets(config);
   if (known) TRY(CheckCanResume(invocation, flags, *known));
   const std::optional<Revival> revival = TRY(FindRevival(invocation, flags, known));
+  if (!known && !flags.allow_plain_sql) {
+    auto encrypted = CheckSqlIsEncrypted(config);
+    if (!encrypted && (revival || !HasCluster(config))) return encrypted;
+  }
   if (known && flags.dry_run) {
     fmt::print("This machine is already a node. Setup would run any missing steps and checks.\n");
   } else if (!known) {
@@ -370,6 +396,8 @@ Command SetupCommand() {
                          YesFlag(flags->yes),
                          {"--dry-run", &flags->dry_run, "print the plan, and change nothing"},
                          PlainMeshFlag(flags->allow_plain_mesh),
+                         {"--allow-plain-sql", &flags->allow_plain_sql,
+                          "use a database on another machine without TLS"},
                          {"--open-ports", &flags->open_ports, kOpenPortsHelp},
                          {"--publish",
                           &flags->public_ports,

@@ -4,6 +4,7 @@ sf_library(sf_control
   access/added_ssh_keys.cc
   access/apply_lock.cc
   access/cleaning.cc
+  access/key_deletion.cc
   access/keys.cc
   access/lab_deadlines.cc
   access/namespaces.cc

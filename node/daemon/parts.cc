@@ -209,6 +209,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks, con
            .instances_folder = core.config.storage_path / "instances",
            .virt_type = [&core] { return core.accelerator->Choose(); },
            .console_address = core.config.console_address,
+           .has_console_ports = core.config.has_console_ports,
            .dns_servers = [&core] { return core.uplink.Read()->dns_servers; },
            .iops = core.config.guest_iops,
            .pci_devices = [this] { return hardware.Describe(1).devices; }},

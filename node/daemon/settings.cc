@@ -70,7 +70,8 @@ Result<void> MakeFolders(const std::filesystem::path& storage) {
 std::unique_ptr<store::Store> OpenStore(const Config& config) {
   return std::make_unique<store::Store>(
       ToDatabaseOptions(config), NodeId(config.node_name),
-      store::ConsolePorts{config.console_ports.first, config.console_ports.last},
+      store::ConsolePorts{config.console_ports.first, config.console_ports.last,
+                          config.has_console_ports},
       config.blob_copies);
 }
 
@@ -120,7 +121,9 @@ net::MeshSettings ToMeshSettings(const Config& config, const std::string& cluste
           .port = static_cast<std::uint16_t>(config.mesh_port),
           .bandwidth = config.guest_bandwidth,
           .gossip_port = static_cast<std::uint16_t>(config.gossip_port),
-          .folder = config.storage_path};
+          .folder = config.storage_path,
+          .api_port = config.api_port,
+          .publish_address = config.publish_address};
 }
 
 reconcile::ShelfSettings ToShelfSettings(const Config& config) {

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <chrono>
+#include <ctime>
 #include <utility>
 #include <vector>
 
@@ -152,6 +153,14 @@ Result<std::string> Fingerprint(const std::string& certificate) {
   std::array<unsigned char, 32> digest;
   SF_CHECK(X509_digest(read.get(), EVP_sha256(), digest.data(), nullptr) == 1);
   return ToHex(digest);
+}
+
+Result<std::int64_t> CreationTime(const std::string& certificate) {
+  const Certificate read = TRY(ReadCertificate(certificate));
+  std::tm valid_from = {};
+  if (ASN1_TIME_to_tm(X509_get0_notBefore(read.get()), &valid_from) != 1)
+    return Fail(Code::kInvalid, "the certificate has no valid time: {}", TakeOpenSslError());
+  return ::timegm(&valid_from) + kBackdated.count();
 }
 
 }  // namespace sf::http

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -34,5 +35,8 @@ CertifiedKey CreateSharedIdentity(const std::string& name);
 /// The SHA-256 digest of a certificate in hexadecimal digits, as openssl x509 -fingerprint has it.
 /// kInvalid if `certificate` is not one in PEM.
 Result<std::string> Fingerprint(const std::string& certificate);
+
+/// Returns when one of the functions above made `certificate`, in seconds since the epoch.
+Result<std::int64_t> CreationTime(const std::string& certificate);
 
 }  // namespace sf::http

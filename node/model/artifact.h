@@ -82,4 +82,12 @@ struct Artifact {
   }
 };
 
+/// With whom an artifact is shared, and from which version on.
+struct Sharing {
+  ArtifactId artifact = {};
+  bool with_all = false;
+  bool with_children = false;
+  std::int64_t first_version = 0;
+};
+
 }  // namespace sf

@@ -118,7 +118,12 @@ InstanceId MachineIdOf(const Instance& instance) {
 
 NamespaceId UserDataOwnerOf(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
-  const bool has_own = !spec.user_data.value_or("").empty() || !spec.password_hash.empty();
+  // sf gives its user's key to every instance, also to one whose guest ignores the config drive.
+  const bool has_installed_keys = !spec.ssh_key.value_or("").empty() &&
+                                  (!instance.login.host_keys.empty() ||
+                                   !instance.login.user.empty() || instance.agent.has_answered());
+  const bool has_own =
+      !spec.user_data.value_or("").empty() || !spec.password_hash.empty() || has_installed_keys;
   return has_own ? spec.name_space : spec.user_data_of;
 }
 

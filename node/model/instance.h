@@ -48,7 +48,8 @@ struct InstanceHistory {
   /// Whether the predecessor's disks stay until this instance has started.
   bool keeps_old_disks = false;
   bool created_stopped = false;  ///< see Instance::has_never_run()
-  /// The namespace whose user data or password came with the disks of a snapshot or an undo.
+  /// See UserDataOwnerOf(). They came with the disks of a snapshot or an undo, or through the
+  /// agent.
   NamespaceId user_data_of = {};
 };
 
@@ -210,6 +211,7 @@ struct Instance : WantedInstance {
   AgentFacts agent = {};
   LoginFacts login = {};
   int console_port = 0;
+  bool has_console_socket = false;  ///< Nothing listens on `console_port` then.
   int vdi_port = 0;
   std::string request = {};  ///< id of the API call that asked for it, or then for its deletion
   double created_at = 0;     ///< seconds since the epoch, by the database's clock
@@ -258,8 +260,8 @@ InstanceId GuestIdOf(const Instance& instance);
 /// The UUID that the guest reads from its firmware. A restart passes it on.
 InstanceId MachineIdOf(const Instance& instance);
 
-/// The namespace whose user data or password is on its disks, or an empty name. Its images do not
-/// count.
+/// The namespace whose user data, password or SSH keys are on its disks, or an empty name. Its
+/// images do not count.
 NamespaceId UserDataOwnerOf(const Instance& instance);
 
 /// An older release has recorded no creation, but its first instance of a lineage has a time.

@@ -67,6 +67,13 @@ struct KeyGrants {
   std::vector<std::string> untraced_keys;  ///< others of its namespace, with an unknown grantor
 };
 
+/// What has become of the grants of a key that was deleted.
+struct DeletedKey {
+  KeyGrants kept = {};
+  KeyGrants deleted = {};
+  std::vector<NamespaceId> namespaces = {};  ///< from which it was deleted
+};
+
 struct Namespace {
   NamespaceId name;
   std::string state = "created";  ///< created or deleted

@@ -84,6 +84,7 @@ struct Config {
   }
   std::string libvirt_uri;
   std::string console_address;
+  bool has_console_ports = false;  ///< whether the operator has set that address
   struct {
     int first = 0;
     int last = 0;

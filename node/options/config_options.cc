@@ -107,6 +107,12 @@ Result<void> SetDnsServers(Config& config, const std::string& text) {
   return {};
 }
 
+Result<void> SetConsoleAddress(Config& config, const std::string& text) {
+  config.has_console_ports = !text.empty();
+  config.console_address = text.empty() ? "127.0.0.1" : text;
+  return IsAddress(config.console_address);
+}
+
 Result<void> SetConsolePorts(Config& config, const std::string& text) {
   const std::size_t dash = std::min(text.find('-'), text.size());
   const auto first = ParseNumber<int>(text.substr(0, dash), 1024, 65535);
@@ -320,9 +326,11 @@ std::vector<ConfigOption> InstanceOptions() {
       {"LIBVIRT_URI", "URI", "The URI of the libvirt daemon.", "qemu:///system",
        Text(&Config::libvirt_uri, IsNotEmpty)},
       {"CONSOLE_ADDRESS", "ADDRESS",
-       "Address on which serial consoles and screens listen. Consoles have no authentication. "
-       "Screens\nneed the password from GET /instances/{ref}/vdiconsolehelper.",
-       "127.0.0.1", Text(&Config::console_address, IsAddress)},
+       "Address on which serial consoles listen, without any authentication, and screens, which "
+       "need the\npassword from GET /instances/{ref}/vdiconsolehelper. Without it, consoles have "
+       "no "
+       "port, and screens\nlisten on 127.0.0.1.",
+       "", SetConsoleAddress},
       {"CONSOLE_PORTS", "FIRST-LAST", "Port range for serial consoles and screens.", "30000-39999",
        SetConsolePorts},
       {"CPU_OVERCOMMIT_RATIO", "RATIO", "Virtual CPUs of all instances per core of the host.", "16",

@@ -6,6 +6,7 @@
 #include <sys/un.h>
 
 #include <cerrno>
+#include <system_error>
 
 #include "node/base/descriptor_flags.h"
 #include "node/base/file.h"
@@ -28,17 +29,33 @@ Result<UnixAddress> UnixAddress::Of(const std::filesystem::path& socket) {
 #endif
 }
 
-int TryUnixSocket(const std::filesystem::path& socket) {
-  if (::access(socket.c_str(), W_OK) != 0) return errno;
+namespace {
+
+/// Returns the errno of a failure, or 0.
+int ConnectTo(const FileDescriptor& client, const std::filesystem::path& socket) {
   const auto address = UnixAddress::Of(socket);
   if (!address) return ENOENT;
   sockaddr_un peer = {};
   peer.sun_family = AF_UNIX;
   address->text().copy(peer.sun_path, sizeof peer.sun_path - 1);
-  const FileDescriptor client(NonBlocking(OpenSocket(AF_UNIX, SOCK_STREAM)));
   const bool connected =
       ::connect(client.get(), reinterpret_cast<const sockaddr*>(&peer), sizeof peer) == 0;
   return connected ? 0 : errno;
+}
+
+}  // namespace
+
+Result<FileDescriptor> ConnectUnix(const std::filesystem::path& socket) {
+  FileDescriptor client(NonBlocking(OpenSocket(AF_UNIX, SOCK_STREAM)));
+  const int error = ConnectTo(client, socket);
+  if (error == 0) return client;
+  return Fail(Code::kUnavailable, "{}: {}", socket.string(),
+              std::generic_category().message(error));
+}
+
+int TryUnixSocket(const std::filesystem::path& socket) {
+  if (::access(socket.c_str(), W_OK) != 0) return errno;
+  return ConnectTo(FileDescriptor(NonBlocking(OpenSocket(AF_UNIX, SOCK_STREAM))), socket);
 }
 
 }  // namespace sf

@@ -22,6 +22,9 @@ class UnixAddress {
   std::string text_;
 };
 
+/// Returns a connection that does not block.
+Result<FileDescriptor> ConnectUnix(const std::filesystem::path& socket);
+
 /// Connects to the socket, and hangs up. Returns the errno of a failure, or 0.
 int TryUnixSocket(const std::filesystem::path& socket);
 

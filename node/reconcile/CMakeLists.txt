@@ -31,6 +31,7 @@ sf_library(sf_reconcile
   job_places.cc
   lost_nodes.cc
   networks/address_watch.cc
+  networks/lan_guests.cc
   networks/lan_watch.cc
   networks/mesh_encryption.cc
   networks/mesh_keeper.cc

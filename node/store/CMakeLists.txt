@@ -7,7 +7,7 @@ sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/generated ${schema_sql})
 sf_library(sf_store
   access/apply_lock_store.cc
   access/budgets.cc
-  access/disk_quota.cc
+  access/default_quota.cc
   access/grant_store.cc
   access/lab_deadline_store.cc
   access/leftovers.cc

@@ -238,6 +238,7 @@ void ListFields(Instance& instance, auto field) {
   field("login", instance.login);
   field("console_port", instance.console_port,
         "(SELECT port FROM ports WHERE instance_uuid = i.uuid AND purpose = 'console')");
+  field("has_console_socket", instance.has_console_socket);
   field("vdi_port", instance.vdi_port,
         "(SELECT port FROM ports WHERE instance_uuid = i.uuid AND purpose = 'vdi')");
   field("", instance.request, "request_id");
@@ -272,6 +273,13 @@ inline const char* ReachOfNetwork() {
   static const std::string sql =
       fmt::format("IF(n.reach = n.initial_reach, {}, n.reach)", kDerivedReach);
   return sql.c_str();
+}
+
+void ListFields(Sharing& sharing, auto field) {
+  field("uuid", sharing.artifact);
+  field("shared", sharing.with_all);
+  field("shared_with_children", sharing.with_children);
+  field("shared_from", sharing.first_version);
 }
 
 void ListFields(Network& network, auto field) {

@@ -89,7 +89,7 @@ CREATE TABLE artifact_versions (
   KEY by_blob (blob_uuid)
 );
 
--- Steps: 001 016 037 045 048 054 063 072
+-- Steps: 001 016 037 045 048 054 063 072 074
 CREATE TABLE artifacts (
   uuid CHAR(36) NOT NULL,
   namespace VARCHAR(63) NOT NULL,
@@ -121,7 +121,8 @@ CREATE TABLE artifacts (
   KEY by_source (namespace,type,source_url(64)),
   KEY by_owner (namespace,live),
   KEY by_sharing (live,shared,namespace),
-  KEY by_sharing_and_type (live,shared,namespace,type)
+  KEY by_sharing_and_type (live,shared,namespace,type),
+  KEY by_sharing_with_children (live,shared_with_children)
 );
 
 -- Steps: 023
@@ -333,7 +334,7 @@ CREATE TABLE instance_groups (
   CONSTRAINT instance_groups_ibfk_1 FOREIGN KEY (namespace) REFERENCES namespaces (name) ON DELETE CASCADE
 );
 
--- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058 059 063 071 072
+-- Steps: 001 005 006 015 016 018 020 021 026 028 032 034 036 037 038 045 050 052 058 059 063 071 072 074
 CREATE TABLE instances (
   uuid CHAR(36) NOT NULL,
   name VARCHAR(63) NOT NULL,
@@ -388,6 +389,7 @@ CREATE TABLE instances (
   lock_count BIGINT NOT NULL DEFAULT 0,
   restart MEDIUMTEXT DEFAULT NULL,
   lineage CHAR(36) NOT NULL DEFAULT '',
+  has_console_socket TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (uuid),
   KEY by_node (node,state),
   KEY by_name (namespace,name),
@@ -584,7 +586,7 @@ CREATE TABLE namespace_trust (
   KEY by_trusted (trusted)
 );
 
--- Steps: 001 006 020 029 031 035 050 063
+-- Steps: 001 006 020 029 031 035 050 063 074
 CREATE TABLE namespaces (
   name VARCHAR(63) NOT NULL,
   state VARCHAR(16) NOT NULL,
@@ -600,6 +602,9 @@ CREATE TABLE namespaces (
   lock_count BIGINT NOT NULL DEFAULT 0,
   has_default_quota TINYINT NOT NULL DEFAULT 0,
   nested_virtualization TINYINT NOT NULL DEFAULT 1,
+  has_default_cpus TINYINT NOT NULL DEFAULT 0,
+  has_default_memory TINYINT NOT NULL DEFAULT 0,
+  has_default_addresses TINYINT NOT NULL DEFAULT 0,
   PRIMARY KEY (name),
   KEY by_change (changed_at)
 );

@@ -49,6 +49,7 @@ enum class Reason : std::uint8_t {
   kLocked,
   kDeviceBusy,
   kUnknownPath,
+  kHasAdded,
 };
 
 constexpr auto NamesOf(Reason /*any*/) {
@@ -77,7 +78,8 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kMustPurge, "must_purge"},
                                        {Reason::kLocked, "locked"},
                                        {Reason::kDeviceBusy, "device_busy"},
-                                       {Reason::kUnknownPath, "unknown_path"}});
+                                       {Reason::kUnknownPath, "unknown_path"},
+                                       {Reason::kHasAdded, "has_added"}});
 }
 
 /// Names what a request lacks only because others hold it now.

@@ -21,6 +21,8 @@ inline constexpr const char* kOriginKey = "origin";
 /// `sf build` begins the origin like this, and stores the digest of its inputs under kRecipeKey.
 inline constexpr const char* kBuiltFrom = "built from ";
 inline constexpr const char* kRecipeKey = "build";
+/// The digest begins like this. Builds without it have left passwords and SSH keys in the image.
+inline constexpr const char* kRecipePrefix = "2-";
 
 enum class ImageKind : std::uint8_t { kShortName, kLabel, kUpload, kSnapshot, kUrl };
 

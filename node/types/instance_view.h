@@ -155,7 +155,8 @@ void ListApiFields(InstanceView& view, auto field) {
         {.about = "The state and the power state as one human-readable word"});
   field("error_message", view.error_message, {.about = "Why the state is error"});
   ListDeletionFields(view, field);
-  field("console_port", view.console_port, {.about = "TCP port of the serial console"});
+  field("console_port", view.console_port,
+        {.about = "TCP port of the serial console; 0 unless its node has CONSOLE_ADDRESS"});
   field("vdi_port", view.vdi_port, {});
   field("vdi_tls_port", view.vdi_tls_port, {});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());

@@ -98,4 +98,32 @@ void ListApiFields(KeyGrantsView& view, auto field) {
         {.about = "Only for a person: the places that have an SSH key that she has added"});
 }
 
+/// This request deletes a key, or removes a person.
+struct KeyDeletion {
+  bool with_added = false;
+  bool keep_added = false;
+  bool dry_run = false;
+};
+
+void ListApiFields(KeyDeletion& request, auto field) {
+  field("with_added", request.with_added,
+        {.about = "Also delete the keys and trusts that it has set, except your own key"});
+  field("keep_added", request.keep_added, {.about = "Leave those valid"});
+  field("dry_run", request.dry_run, {.about = "Validate the request without changing anything"});
+}
+
+/// The fields of KeyGrantsView have what stays valid.
+struct KeyDeletionView : KeyGrantsView {
+  static constexpr std::string_view kSchema = "DeletedKey";
+
+  std::vector<KeyView> deleted_keys = {};
+  std::vector<GrantedTrustView> deleted_trusts = {};
+};
+
+void ListApiFields(KeyDeletionView& view, auto field) {
+  ListApiFields(static_cast<KeyGrantsView&>(view), field);
+  field("deleted_keys", view.deleted_keys, {.about = "What with_added has deleted"});
+  field("deleted_trusts", view.deleted_trusts, {.about = "Likewise"});
+}
+
 }  // namespace sf

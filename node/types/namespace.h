@@ -88,12 +88,42 @@ void ListApiFields(TrustView& view, auto field) {
   field("full", view.full, {.about = "Namespaces that may manage this one"});
 }
 
-inline constexpr FieldRules kDefaultDiskQuotaField = {
-    .about =
-        "In GB. Until its disk limit is set or removed, a new top-level namespace may use half "
-        "of the cluster's disk space. Its children share that, unless its budget limits their "
-        "disks. A list has it only with used",
-    .omitted_if_unset = true};
+/// Until its limit for one of these is set or removed, a new namespace may use half of the cluster.
+inline constexpr std::array kDefaultQuotaResources = {"cpus", "memory", "disk", "addresses"};
+
+/// Calls `visit` with each of these resources and its field in a view.
+void VisitDefaultQuota(auto& view, auto visit) {
+  visit("cpus", "default_cpus_quota", view.default_cpus_quota);
+  visit("memory", "default_memory_quota", view.default_memory_quota);
+  visit("disk", "default_disk_quota", view.default_disk_quota);
+  visit("addresses", "default_addresses_quota", view.default_addresses_quota);
+}
+
+void SetDefaultQuota(auto& view, const Limits& amounts) {
+  VisitDefaultQuota(view, [&amounts](const char* resource, const char* /*key*/, auto& amount) {
+    if (amounts.contains(resource)) amount = amounts.at(resource);
+  });
+}
+
+Limits DefaultQuotaIn(const auto& view) {
+  Limits amounts;
+  VisitDefaultQuota(view,
+                    [&amounts](const char* resource, const char* /*key*/, const auto& amount) {
+                      if (amount) amounts[resource] = *amount;
+                    });
+  return amounts;
+}
+
+void ListDefaultQuota(auto& view, auto field) {
+  VisitDefaultQuota(view, [&field](const char* /*resource*/, const char* key, auto& amount) {
+    field(
+        key, amount,
+        {.about =
+             "Half of the cluster, in the unit of that limit, until the limit is set or removed. "
+             "Children share it, unless the budget has that resource. A list has it only with used",
+         .omitted_if_unset = true});
+  });
+}
 
 struct NamespaceView {
   static constexpr std::string_view kSchema = "Namespace";
@@ -111,7 +141,10 @@ struct NamespaceView {
   std::map<std::string, std::int64_t> keys_created_at = {};
   TrustView trust = {};
   Limits limits = {};
+  std::optional<std::int64_t> default_cpus_quota = {};
+  std::optional<std::int64_t> default_memory_quota = {};
   std::optional<std::int64_t> default_disk_quota = {};
+  std::optional<std::int64_t> default_addresses_quota = {};
   bool nested_virtualization = false;
   nlohmann::json reach = {};
   std::optional<std::string> public_ports = {};
@@ -135,7 +168,7 @@ void ListApiFields(NamespaceView& view, auto field) {
          .omitted_if_unset = true});
   field("trust", view.trust, {});
   field("limits", view.limits, {.about = "Its quota, by resource; no entry: no limit"});
-  field("default_disk_quota", view.default_disk_quota, kDefaultDiskQuotaField);
+  ListDefaultQuota(view, field);
   field("nested_virtualization", view.nested_virtualization,
         {.about = "Its guests may run virtual machines of their own"});
   field("reach", view.reach,
@@ -374,7 +407,10 @@ struct InvitationView {
   std::optional<std::int64_t> expires_at = {};
   std::optional<std::string> public_url = {};
   nlohmann::json reach = {};
+  std::optional<std::int64_t> default_cpus_quota = {};
+  std::optional<std::int64_t> default_memory_quota = {};
   std::optional<std::int64_t> default_disk_quota = {};
+  std::optional<std::int64_t> default_addresses_quota = {};
 };
 
 void ListApiFields(InvitationView& view, auto field) {
@@ -390,7 +426,7 @@ void ListApiFields(InvitationView& view, auto field) {
   field("reach", view.reach,
         {.about = "The external destinations that the namespace may reach; null: everything"},
         DescribedAs<std::optional<std::vector<std::string>>>());
-  field("default_disk_quota", view.default_disk_quota, kDefaultDiskQuotaField);
+  ListDefaultQuota(view, field);
 }
 
 /// The cluster's list, as a request and as an answer.

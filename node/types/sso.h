@@ -126,7 +126,7 @@ void ListApiFields(SsoLoginView& view, auto field) {
         {.about = "Ends her session at the provider; null if that has no end_session_endpoint"});
 }
 
-struct UserRemovalView : KeyGrantsView {
+struct UserRemovalView : KeyDeletionView {
   static constexpr std::string_view kSchema = "UserRemoval";
   static constexpr std::string_view kExample = R"({"namespaces": ["net101.ann"]})";
 
@@ -134,7 +134,7 @@ struct UserRemovalView : KeyGrantsView {
 };
 
 void ListApiFields(UserRemovalView& view, auto field) {
-  ListApiFields(static_cast<KeyGrantsView&>(view), field);
+  ListApiFields(static_cast<KeyDeletionView&>(view), field);
   field("namespaces", view.namespaces, {.about = "From which this request has removed the person"});
 }
 

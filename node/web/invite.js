@@ -5,7 +5,7 @@ import { call, get, getProvider, path, randomHex } from "./api.js";
 import { forEach } from "./bulk.js";
 import { ask, inform, showOnce } from "./dialog.js";
 import { copyButton, copyable, field, h, plural, tick } from "./dom.js";
-import { asQuota, checkBudget, leftInWords, limitFields, readLimits } from "./limits.js";
+import { asQuota, checkBudget, HALVED, leftInWords, limitFields, readLimits } from "./limits.js";
 import { named } from "./list.js";
 import { linkFor, sharedPageUrl } from "./login.js";
 import { makePreview } from "./people_preview.js";
@@ -76,13 +76,14 @@ export async function invitePeople(parent) {
   await ask(parent ? `Invite people to ${parent}` : "Invite people", [
     field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true,
       oninput: ({ target }) => preview.show(target.value) }, "One person per line, or paste rows from a spreadsheet"), preview.element,
-    h("fieldset", null, h("legend", null, "Quota per person"), limitFields(quota, budget, !parent),
+    h("fieldset", null, h("legend", null, "Quota per person"), limitFields(quota, budget, parent ? [] : HALVED),
       h("p", { class: "hint" }, leftInWords(asQuota(manager), "budget"))), daysField(provider ? "invitation" : "link"),
   ], "Invite", async (form, ...progress) => {
     const [people, limits] = [preview.chosen(), readLimits(form.elements)];
     checkBudget(await readParent(), limits, people.filter(({ name }) => !invited.has(name)).length);
     // A null would remove the default quota.
-    const more = { limits: { ...limits, disk: limits.disk ?? undefined }, parent: session.isAdmin ? parent : undefined };
+    const given = Object.fromEntries(Object.entries(limits).filter(([, amount]) => amount !== null));
+    const more = { limits: given, parent: session.isAdmin ? parent : undefined };
     await inviteEach(people, invited, ({ name, email }) => invite(name, form.elements, { ...more, email }), form, ...progress);
   });
   return [...invited];

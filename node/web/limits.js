@@ -35,9 +35,16 @@ export function limitsOf(space) {
   return meters.length > 0 && h("div", { class: "shares" }, meters);
 }
 
-/** Describes the default disk quota, if `space` has it. */
-export const defaultQuotaOf = ({ default_disk_quota: gb, parent }) =>
-  gb !== undefined && `${gb} GB, half of the cluster${parent ? `, shared with ${parent} and its children` : ""}`;
+/** A new namespace may use half of the cluster's supply of these. */
+export const HALVED = ["cpus", "memory", "disk", "addresses"];
+const defaultsOf = (space) => HALVED.filter((name) => `default_${name}_quota` in space);
+
+/** Describes the default quota, if `space` has it. */
+export function defaultQuotaOf(space) {
+  const amounts = defaultsOf(space).map((name) => LIMITED[name].say(space[`default_${name}_quota`]));
+  return amounts.length > 0
+    && `half of the cluster, now ${amounts.join(", ")}${space.parent ? `; shared with ${space.parent} and its children` : ""}`;
+}
 
 /** Returns the use of the main resources that have no limit, and so no meter. */
 export function unlimitedUseOf({ limits, used }) {
@@ -81,9 +88,9 @@ function fieldsOf(names, limits, budget = {}, placeholders = {}) {
   }));
 }
 
-/** The fields of a quota, with these `limits`. Only administrators give devices. */
-export const limitFields = (limits, budget, hasDefault) =>
-  fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget, hasDefault ? { disk: "half of the cluster" } : {});
+/** The fields of a quota, with these `limits`. The `halved` resources have the default. Only administrators give devices. */
+export const limitFields = (limits, budget, halved) => fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget,
+  Object.fromEntries(halved.map((name) => [name, "half of the cluster"])));
 
 /** Returns the quota or the budget in the `elements` of a form, as far as their controls are `isWanted`. */
 export function readLimits(elements, isWanted = () => true) {
@@ -121,7 +128,8 @@ export async function askLimits(spaces, { changed }) {
     { describe: ({ elements }) => limitsInWords(readLimits(elements, isEdited)) });
   const done = await askEdit(`Quota of ${named(spaces, "namespace")}`, [
     h("p", null, nameList(spaces), "Only the limits that you change are set. Lowering a quota does not delete anything."),
-    limitFields(common, {}, spaces.every(defaultQuotaOf)), session.isAdmin && nestedField(spaces)], "Save", run);
+    limitFields(common, {}, HALVED.filter((name) => spaces.every((one) => defaultsOf(one).includes(name)))),
+    session.isAdmin && nestedField(spaces)], "Save", run);
   if (done && new Set(run.results.map(({ got }) => got)).size > 1) showResults("Quota", run.results);
   if (done) changed(`Updated the quota of ${named(spaces, "namespace")}`);
 }

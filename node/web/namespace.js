@@ -59,7 +59,7 @@ const managerOf = ({ parent }) => parent && parent !== session.namespace && h("p
 
 const quotaOf = (space) => h("section", { class: "card" }, h("h2", null, "Quota"),
   limitsOf(space) || (!defaultQuotaOf(space) && h("p", { class: "none" }, "No limits are set.")),
-  facts([["Default disk quota", defaultQuotaOf(space) || null], ["Nested virtualization", space.nested_virtualization ? "allowed" : null],
+  facts([["Default quota", defaultQuotaOf(space) || null], ["Nested virtualization", space.nested_virtualization ? "allowed" : null],
     [defaultQuotaOf(space) ? "In use" : "In use without a limit", unlimitedUseOf(space) || null],
     ["Time limit", space.stop_after ? `instances stop ${timeSpan(space.stop_after)} after each start` : "none"],
     ["May reach outside", reachInWords(space.reach)], ["Public ports", space.public_ports],

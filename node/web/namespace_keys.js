@@ -71,16 +71,41 @@ async function addKey({ name }, { changed }) {
 
 const getGrants = (namespace, key) => get(path("auth", "namespaces", namespace, "key-history", key.name));
 
-/** Names the access that outlasts a key or a person. `origin` says how they have set it. */
-function describeGrants({ keys, trusts, ssh_keys: sshKeys = [], untraced_keys: untraced }, origin) {
-  const granted = [...keys.map(({ namespace, name }) => `the key ${name} of ${namespace}`),
-    ...trusts.map(({ namespace, trusted }) => `the trust of ${namespace} in ${trusted}`),
-    ...sshKeys.map(({ name, object_type: type, namespace, object }) => `the SSH key ${name} in the ${type} ${namespace}/${object}`)];
-  return (granted.length > 0 || untraced.length > 0) && h("span", { class: "line notice" },
-    granted.length > 0 && [`These were set ${origin}, directly or indirectly, and keep working until you delete them:`,
-      granted.map((text) => h("strong", { class: "line" }, text))],
+const inWords = (keys, trusts) => [...keys.map(({ namespace, name }) => `the key ${name} of ${namespace}`),
+  ...trusts.map(({ namespace, trusted }) => `the trust of ${namespace} in ${trusted}`)];
+
+/** Names the access that outlasts a key or a person, whatever the user chooses. `origin` says how they have set it. */
+function describeGrants({ ssh_keys: sshKeys = [], untraced_keys: untraced }, origin) {
+  return (sshKeys.length > 0 || untraced.length > 0) && h("span", { class: "line notice" },
+    sshKeys.length > 0 && [`These were added ${origin}, and keep working until you remove them:`,
+      sshKeys.map(({ name, object_type: type, namespace, object }) =>
+        h("strong", { class: "line" }, `the SSH key ${name} in the ${type} ${namespace}/${object}`))],
     untraced.length > 0 && h("span", { class: "line" },
       `These keys of unknown origin may also have been set ${origin}: ${untraced.join(", ")}`));
+}
+
+/** Deletes the key or the person `name` at `route`. If it has set other keys or trusts, this asks what becomes of them. */
+async function deleteAccess(route, name) {
+  try {
+    return await call("DELETE", route);
+  } catch (error) {
+    if (error.reason !== "has_added") throw error;
+  }
+  const plan = await call("DELETE", route, { with_added: true, dry_run: true });
+  const choice = (value, label) => h("p", { class: "field tick" },
+    h("label", null, h("input", { type: "radio", name: "added", value, required: true }), " ", label));
+  let deletion = null;
+  await ask(`${name} has added other access`, [
+    h("p", null, `Whoever had ${name} may still use these:`,
+      inWords(plan.deleted_keys, plan.deleted_trusts).map((text) => h("strong", { class: "line" }, text))),
+    choice("with_added", "Delete them, too"), choice("keep_added", "Keep them"),
+  ], "Continue", async ({ elements }) => { deletion = await call("DELETE", route, { [elements.added.value]: true }); }, true);
+  if (!deletion) throw new DOMException("Cancelled", "AbortError");
+  return deletion;
+}
+
+function alsoDeleted({ deleted_keys: keys, deleted_trusts: trusts }) {
+  return keys.length + trusts.length > 0 ? `, and deleted ${inWords(keys, trusts).join(", ")}` : "";
 }
 
 async function removeKey({ name, keys }, key, { changed }) {
@@ -90,9 +115,10 @@ async function removeKey({ name, keys }, key, { changed }) {
     keys.length === 1 && ` This is the last key: users cannot log in to ${name} until its manager adds a new one.`,
     describeGrants(grants, "with this key"),
   ];
+  let deletion = {};
   const done = await confirm("Delete", `the key ${key.name} of ${name}`, consequences,
-    () => call("DELETE", path("auth", "namespaces", name, "keys", key.name)));
-  if (done) changed(`Deleted key ${key.name}`);
+    async () => { deletion = await deleteAccess(path("auth", "namespaces", name, "keys", key.name), key.name); });
+  if (done) changed(`Deleted key ${key.name}${alsoDeleted(deletion)}`);
 }
 
 async function endSessions({ name }, key, { changed }) {
@@ -111,11 +137,11 @@ async function removePerson({ name }, key, { changed }) {
       describeGrants(grants, origin)),
     session.isAdmin && !session.hasExpiringKey && tick("Remove from all namespaces", "everywhere", false),
   ], "Remove", async ({ elements }) => {
-    removal = await call("DELETE", elements.everywhere?.checked ? path("auth", "sso", "users", key.name)
-      : path("auth", "namespaces", name, "keys", key.name));
+    removal = await deleteAccess(elements.everywhere?.checked ? path("auth", "sso", "users", key.name)
+      : path("auth", "namespaces", name, "keys", key.name), key.name);
   }, true);
   if (!done) return;
-  const outcome = `Removed ${key.name} from ${removal.namespaces?.join(", ") || name}`;
+  const outcome = `Removed ${key.name} from ${removal.namespaces?.join(", ") || name}${alsoDeleted(removal)}`;
   changed(outcome);
   // The question has named only what she has set from this namespace.
   const left = removal.namespaces && describeGrants(removal, origin);

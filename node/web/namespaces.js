@@ -11,7 +11,7 @@ import { field, h, link, morph, plural, requiredTick } from "./dom.js";
 import { asShown, askEdit } from "./edits.js";
 import { wrongField } from "./errors.js";
 import { askNewLinks, invitePeople } from "./invite.js";
-import { askBudget, askLimits, budgetOf, limitsOf, unlimitedUseOf } from "./limits.js";
+import { askBudget, askLimits, budgetOf, defaultQuotaOf, limitsOf, unlimitedUseOf } from "./limits.js";
 import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { expiryNotice } from "./namespace_keys.js";
 import { askReach } from "./reach.js";
@@ -43,7 +43,7 @@ export function showNamespaces(place, tools) {
       ["Instances", (one) => one.instances, (one) => one.instances],
       ["Keys", (one) => one.keys.length, (one) => one.keys.length],
       ["Usage", (one) => [limitsOf(one), unlimitedUseOf(one),
-        !limitsOf(one) && h("span", { class: "none" }, "default_disk_quota" in one ? "default quota" : "no quota")]],
+        !limitsOf(one) && h("span", { class: "none" }, defaultQuotaOf(one) ? "default quota" : "no quota")]],
     ],
     several: actionsForSeveral(tools),
   });

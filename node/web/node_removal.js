@@ -45,7 +45,7 @@ export async function askToDelete(name) {
       "To avoid data loss, start and drain it first."),
       some(last, fileName), tick("Accept the loss of these files", "force")],
     h("p", null, "The machine keeps its access to the cluster until you run ",
-      h("code", null, "sudo sf-node rotate-secrets"), " on a node."),
+      h("code", null, "sudo sf-node rotate-secrets --authority"), " on a node."),
   ], "Delete", ({ elements }) => call("DELETE", path("nodes", name), { force: Boolean(elements.force?.checked) }).catch((error) => {
     if (error.field === "force") error.message = "This node has the last replica of some files. Drain it first, or accept their loss.";
     throw error;

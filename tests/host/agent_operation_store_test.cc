@@ -261,7 +261,7 @@ TEST_CASE("AgentOperationStore: a file counts once for the quota, also one of an
 TEST_CASE("AgentOperationStore: children share the default quota for such files", "[host]") {
   TestStore store;
   const NamespaceId child("web.ann");
-  REQUIRE(store.namespaces.SetHasDefaultQuota(store.web, true));
+  REQUIRE(store.namespaces.SetHasDefaultQuota(store.web, "disk", true));
   REQUIRE(store.namespaces.SetBudget(store.web, {{"cpus", 8}}));
   REQUIRE(store.namespaces.CreateChild(child, store.web));
   const auto room = [&] { return store.namespaces.RoomForAgentFiles(child, 0)->value_or(0); };

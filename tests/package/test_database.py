@@ -72,6 +72,10 @@ def test_the_database_moves_from_a_server_of_the_operator(machines):
            "GRANT ALL ON own.* TO own\" 2>/dev/null; do sleep 0.2; done'")
     does("an operator has a MariaDB", first, own)
     first.run(f"umask 077; echo 'mysql://own:secret@{first.address}/own' >/sql-url")
+    second.run(f"umask 077; echo 'mysql://own:secret@{first.address}/own' >/sql-url")
+    remote = "sf-node setup --allow-plain-mesh --sql-url /sql-url"
+    refuses("another machine sends it no secrets in clear text", second, f"{remote} --yes", "--allow-plain-sql")
+    does("unless the operator accepts that", second, f"{remote} --dry-run --allow-plain-sql")
     setup = does("a cluster uses it", first, "sf-node setup --yes --allow-plain-mesh --sql-url /sql-url")
     does("with a second node", second, f"sf-node join {token_in(setup)}")
     begin_to_write(second)

@@ -10,10 +10,12 @@
 #include "compute/console.h"
 #include "compute/instance_files.h"
 #include "images/image_index.h"
+#include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/terminal_text.h"
 #include "node/model/snapshot.h"
 #include "node/protocols/tcp_port.h"
+#include "node/protocols/unix_address.h"
 #include "node/types/action.h"
 #include "node/types/console_signs.h"
 
@@ -99,7 +101,12 @@ Result<std::string> LocalInstances::OpenScreen(const Instance& instance,
       screen.type, screen_host_, screen.port, screen.password, instance.spec.name);
 }
 
-Result<FileDescriptor> LocalInstances::ConnectConsole(std::uint16_t port) const {
+Result<FileDescriptor> LocalInstances::ConnectConsole(const InstanceId& instance,
+                                                      std::uint16_t port) const {
+  const auto socket = compute::InstanceFiles(folder_, instance).console_socket();
+  if (Exists(socket)) return ConnectUnix(socket);
+  // Any account could listen on the port of a console that has a socket.
+  if (port == 0) return Fail(Code::kConflict, "instance {} is not running", instance);
   return ConnectTcp(screen_host_, port);
 }
 

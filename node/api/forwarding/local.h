@@ -63,7 +63,7 @@ class LocalInstances {
   /// available on this host, and `viewer`, an address, is another one.
   Result<std::string> OpenScreen(const Instance& instance, const std::string& viewer);
   /// The connections of a stream. The one to a console may still be in progress.
-  Result<FileDescriptor> ConnectConsole(std::uint16_t port) const;
+  Result<FileDescriptor> ConnectConsole(const InstanceId& instance, std::uint16_t port) const;
   Result<FileDescriptor> ConnectScreen(const InstanceId& instance);
   /// The last lines of a console's output.
   std::string ConsoleEnd(const InstanceId& instance) const;

@@ -226,7 +226,8 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
     if (const std::lock_guard lock(readers_->mutex); !ticket.takes_over) {
       TRY(readers_->CheckIsFree(instance.uuid));
     }
-    ticket.port = static_cast<std::uint16_t>(instance.console_port);
+    if (!instance.has_console_socket)
+      ticket.port = static_cast<std::uint16_t>(instance.console_port);
   } else if (to == "screen") {
     ticket.to = Ticket::To::kScreen;
   } else {
@@ -319,7 +320,7 @@ Result<std::unique_ptr<ByteStream>> Streams::Reach(const Ticket& ticket) {
   if (ticket.to == Ticket::To::kScreen) {
     return std::make_unique<SocketStream>(TRY(local_.ConnectScreen(ticket.instance)), name);
   }
-  FileDescriptor console = TRY(local_.ConnectConsole(ticket.port));
+  FileDescriptor console = TRY(local_.ConnectConsole(ticket.instance, ticket.port));
   return std::make_unique<SocketStream>(std::move(console), name,
                                         local_.ConsoleEnd(ticket.instance));
 }

@@ -10,6 +10,7 @@
 #include "node/base/text.h"
 #include "node/control/access/added_ssh_keys.h"
 #include "node/control/access/cleaning.h"
+#include "node/control/access/key_deletion.h"
 #include "node/control/access/keys.h"
 #include "node/control/access/namespaces.h"
 #include "node/store/schema.h"
@@ -50,7 +51,7 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
 
 Result<NamespaceView> ViewWithDefaultQuota(Context& api, const Namespace& space) {
   NamespaceView view = View(space);
-  view.default_disk_quota = TRY(api.store.namespaces.DefaultDiskQuota(space.name));
+  SetDefaultQuota(view, TRY(api.store.namespaces.DefaultQuota(space.name)));
   return view;
 }
 
@@ -202,11 +203,11 @@ Result<std::string> ReplaceNamedKey(Context& api, const Call& call, const KeyReq
   return ReplaceKey(api, call, {request, call.names.at(1)});
 }
 
-Result<KeyGrantsView> DeleteKey(Context& api, const Call& call) {
+Result<KeyDeletionView> DeleteKey(Context& api, const Call& call, const KeyDeletion& request) {
   const Namespace space = TRY(Resolve(api, call));
   const std::string key = KeyNameIn(call);
-  KeyGrantsView view =
-      View(TRY(control::DeleteKey(api.control, call.caller, space, key)), call.caller);
+  KeyDeletionView view =
+      View(TRY(control::DeleteKey(api.control, call.caller, space, key, request)), call.caller);
   if (IsPerson(key)) view.ssh_keys = TRY(control::FindAddedSshKeys(api.control, call.caller, key));
   return view;
 }

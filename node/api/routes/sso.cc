@@ -6,6 +6,7 @@
 #include "node/api/resources.h"
 #include "node/base/log.h"
 #include "node/control/access/added_ssh_keys.h"
+#include "node/control/access/key_deletion.h"
 #include "node/control/access/keys.h"
 #include "node/control/access/people.h"
 #include "node/types/endpoints/service.h"
@@ -115,15 +116,14 @@ Result<SsoLoginView> LogInPerson(Context& api, const Call& call, const SsoLoginR
   return view;
 }
 
-Result<UserRemovalView> RemoveUser(Context& api, const Call& call) {
-  TRY(control::CheckHasFullKey(call.caller));
+Result<UserRemovalView> RemoveUser(Context& api, const Call& call, const KeyDeletion& request) {
   const std::string email = TRY(ReadEmail(call.names.at(0)));
-  const auto namespaces = TRY(control::RemovePerson(api.control, email));
-  // She is removed first, so that she cannot add anything after the list is made.
-  UserRemovalView view{View(TRY(api.store.grants.FindGrantsOfPerson(email)), call.caller)};
+  const DeletedKey removal = TRY(control::RemovePerson(api.control, call.caller, email, request));
+  UserRemovalView view{View(removal, call.caller)};
   view.ssh_keys = TRY(control::FindAddedSshKeys(api.control, call.caller, email));
-  for (const NamespaceId& name : namespaces) view.namespaces.push_back(name.value);
-  if (namespaces.empty() && view.keys.empty() && view.trusts.empty() && view.ssh_keys.empty())
+  for (const NamespaceId& name : removal.namespaces) view.namespaces.push_back(name.value);
+  if (view.namespaces.empty() && view.keys.empty() && view.trusts.empty() &&
+      view.ssh_keys.empty() && view.deleted_keys.empty() && view.deleted_trusts.empty())
     return Fail(Code::kNotFound, "user {} not found, and nothing that she added is left", email);
   return view;
 }

@@ -44,8 +44,7 @@ std::string QuotaSection(const NamespaceView& space, Style style) {
     const std::string limit = AmountInWords(space.limits, resource);
     const bool needs_limit = resource == "devices" && space.name != "system";
     if (limit.empty() && (used.empty() || needs_limit)) continue;
-    const char* const unset =
-        resource == "disk" && space.default_disk_quota ? "default" : "no limit";
+    const char* const unset = DefaultQuotaIn(space).contains(resource) ? "default" : "no limit";
     rows.push_back({{"RESOURCE", title}, {"USED", used}, {"LIMIT", limit.empty() ? unset : limit}});
   }
   return Section("Quota", rows, style);
@@ -63,9 +62,10 @@ std::string StopAfterInWords(const NamespaceView& space) {
 }
 
 std::string DefaultQuotaInWords(const NamespaceView& space) {
-  if (!space.default_disk_quota) return "";
-  return fmt::format("{} GB, half of the cluster{}", *space.default_disk_quota,
-                     space.parent ? ", shared with " + *space.parent + " and its children" : "");
+  const std::string amounts = AmountsInWords(DefaultQuotaIn(space));
+  if (amounts.empty()) return "";
+  return fmt::format("half of the cluster, now {}{}", amounts,
+                     space.parent ? "; shared with " + *space.parent + " and its children" : "");
 }
 
 std::string BudgetSection(const NamespaceView& space, Style style) {
@@ -81,6 +81,18 @@ std::string BudgetSection(const NamespaceView& space, Style style) {
 }
 
 }  // namespace
+
+std::string AmountsInWords(const Limits& amounts) {
+  std::vector<std::string> words;
+  for (const auto& [resource, noun] : {std::pair("cpus", "CPUs"),
+                                       {"memory", "of memory"},
+                                       {"disk", "of disk"},
+                                       {"addresses", "floating addresses"}}) {
+    if (amounts.contains(resource))
+      words.push_back(fmt::format("{} {}", AmountInWords(amounts, resource), noun));
+  }
+  return WithCommas(words);
+}
 
 Result<std::string> NamespacesOnTerminal(ApiClient& client, const std::string& /*answer*/,
                                          Style style) {
@@ -112,7 +124,7 @@ Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string
                        {"Trusts", space.trust.full},
                        {"May reach outside", ReachInWords(space.reach)},
                        {"Public ports", space.public_ports},
-                       {"Default disk quota", DefaultQuotaInWords(space)},
+                       {"Default quota", DefaultQuotaInWords(space)},
                        {"Nested virtualization", space.nested_virtualization ? "allowed" : ""},
                        {"Instances stop after", StopAfterInWords(space)},
                        {"Metadata", space.metadata}};

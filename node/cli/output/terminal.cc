@@ -72,9 +72,13 @@ std::size_t TerminalColumns() {
   return size.ws_col;
 }
 
+bool AskAfresh(const std::string& question) {
+  ::tcflush(STDIN_FILENO, TCIFLUSH);
+  return AskYesOrNo(Printable(question));
+}
+
 Result<void> Confirm(const std::string& consequence) {
-  ::tcflush(STDIN_FILENO, TCIFLUSH);  // What was typed before the question is no answer to it.
-  if (AskYesOrNo(Printable(consequence) + " Continue?")) return {};
+  if (AskAfresh(consequence + " Continue?")) return {};
   return Fail(Code::kConflict, "nothing was changed");
 }
 

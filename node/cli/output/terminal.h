@@ -16,6 +16,9 @@ namespace sf::cli {
 /// The width of standard output; 0 if it is no terminal.
 std::size_t TerminalColumns();
 
+/// Asks for yes or no. What was typed before the question is no answer to it.
+bool AskAfresh(const std::string& question);
+
 /// Prints `consequence`, and asks whether to go on. kConflict unless the answer is yes.
 Result<void> Confirm(const std::string& consequence);
 

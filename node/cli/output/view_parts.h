@@ -10,12 +10,15 @@
 #include <vector>
 
 #include "node/cli/output/output.h"
+#include "node/types/namespace.h"
 
 // The views for terminals share these parts.
 namespace sf::cli {
 
 std::string WithCommas(const std::vector<std::string>& words);
 std::string MemoryInWords(std::int64_t megabytes);
+/// Returns "8 CPUs, 4 GB of memory", for the resources of the default quota.
+std::string AmountsInWords(const Limits& amounts);
 /// Null instead of a list allows everything.
 std::string ReachInWords(const nlohmann::json& list);
 

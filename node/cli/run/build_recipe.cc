@@ -15,6 +15,7 @@
 #include "node/cli/files/transfer.h"
 #include "node/cli/run/fresh_machine.h"
 #include "node/cli/run/take_member.h"
+#include "node/types/image.h"
 
 namespace sf::cli {
 namespace {
@@ -105,14 +106,14 @@ void BuildRecipe::UseBasesOf(const InstanceView& instance) {
 
 void BuildRecipe::UseFiles(const FileTree& sent) { parts_["files"] = DigestOfTree(sent); }
 
-// A build without input has no such part, so it has the digest that earlier releases gave it.
 void BuildRecipe::UseInput(const std::optional<std::string>& digest) {
   parts_.erase("input");
   if (digest != "") parts_["input"] = digest.value_or(RandomHex(crypto_generichash_BYTES));
 }
 
 std::string BuildRecipe::Digest() const {
-  return HexDigest(JsonText(json::array({parts_, bases_})), crypto_generichash_BYTES);
+  return kRecipePrefix +
+         HexDigest(JsonText(json::array({parts_, bases_})), crypto_generichash_BYTES);
 }
 
 }  // namespace sf::cli

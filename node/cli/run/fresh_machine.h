@@ -32,8 +32,6 @@ class FreshMachine {
   void Disconnect() { ssh_.reset(); }
   const Guest& guest() const { return guest_; }
   const LeasedMachine& lease() const { return *lease_; }
-  /// Returns the public keys that the machine got for the job, one per line.
-  const std::string& keys() const { return keys_; }
 
  private:
   FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity);
@@ -48,7 +46,7 @@ class FreshMachine {
   ApiClient& client_;
   const Job job_;
   const SecretFile identity_;
-  std::string keys_;
+  std::string keys_;     ///< The machine got these public keys for the job, one per line.
   std::string network_;  ///< This is the machine's own network, which --reach needs.
   Guest guest_;
   std::optional<LeasedMachine> lease_;

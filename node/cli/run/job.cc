@@ -219,6 +219,7 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
 
 Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
   ssh.ShareConnection(/*is_resumable=*/!UsesTerminal(input));
+  if (job.prepare != nullptr) TRY(job.prepare(ssh));
   FileTree sent = TRY(CopyIn(ssh, job));
   SpareSession spare;
   Result<int> status = RunCommandOf(ssh, job, input, spare);

@@ -26,7 +26,8 @@ struct Job {
   std::optional<std::chrono::seconds> wait = {};
   std::vector<std::filesystem::path> out = {};
   Variables variables = {};
-  bool digests_all = false;  ///< JobEnd::sent has the digest of every file.
+  bool digests_all = false;                        ///< JobEnd::sent has the digest of every file.
+  Result<void> (*prepare)(SshSession&) = nullptr;  ///< It runs before the files are copied in.
 };
 
 struct JobEnd {

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <functional>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,16 +32,34 @@ using nlohmann::json;
 
 constexpr std::chrono::minutes kShutdownPatience{5};
 
+Result<void> RunCleanImage(SshSession& ssh, std::vector<std::string> arguments,
+                           const SshSession::Streams& streams) {
+  arguments.insert(arguments.begin(), ScriptText("clean_image.sh"));
+  const std::string script = Script("as_root.sh", arguments);
+  std::optional<int> status = TRY(RunSpooled(ssh, script, streams));
+  if (!status) status = TRY(ssh.Run(script, streams));
+  if (status == 0) return {};
+  return Fail(Code::kConflict, "cannot clean up the guest; this requires sudo for user {}",
+              ssh.user());
+}
+
+Result<void> PrepareCleaning(SshSession& ssh) {
+  return RunCleanImage(ssh, {"before"}, {.input = NoInput(), .output = STDERR_FILENO});
+}
+
+/// Whether deleted files on its disk may have secrets. A vendor's image has none.
+bool MayHaveSecrets(ApiClient& client, const InstanceView& instance) {
+  if (instance.user_data || instance.has_password || instance.disk_spec.empty()) return true;
+  const std::string base = instance.disk_spec.front().base.value_or("");
+  if (Lowered(base).starts_with("http://") || Lowered(base).starts_with("https://")) return false;
+  const auto image = AskImage(client, base);
+  return !image || image->kind != ImageKind::kShortName;
+}
+
 /// sf cannot connect again after the script, so it also looks for its report on the console.
 Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
   constexpr int kSearchedBytes = 32 << 10;
   const std::string id = RandomHex(8);
-  std::vector<std::string> arguments = {ScriptText("clean_image.sh"), id};
-  std::istringstream words(machine.keys() + "\n" + machine.guest().instance.ssh_key.value_or(""));
-  for (std::string word; words >> word;) {
-    if (word.starts_with("AAAA")) arguments.push_back(word);
-  }
-  const std::string script = Script("as_root.sh", arguments);
   ApiClient client(settings);
   bool has_reported = false;
   const auto check_console = [&]() -> Result<void> {
@@ -50,15 +67,10 @@ Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
     has_reported = console.contains(id + " is clean");
     return has_reported ? Fail(Code::kConflict, "the script has ended") : Result<void>();
   };
-  const SshSession::Streams streams{
-      .input = NoInput(), .output = STDERR_FILENO, .check_when_broken = check_console};
-  auto spooled = RunSpooled(machine.ssh(), script, streams);
-  if (has_reported) return {};
-  std::optional<int> status = TRY(std::move(spooled));
-  if (!status) status = TRY(machine.ssh().Run(script, streams));
-  if (status == 0) return {};
-  return Fail(Code::kConflict, "cannot clean up the guest; this requires sudo for user {}",
-              machine.ssh().user());
+  auto cleaned = RunCleanImage(
+      machine.ssh(), {"after", id, MayHaveSecrets(client, machine.guest().instance) ? "scrub" : ""},
+      {.input = NoInput(), .output = STDERR_FILENO, .check_when_broken = check_console});
+  return has_reported ? Result<void>() : cleaned;
 }
 
 /// Returns the instance when it is off.
@@ -157,6 +169,7 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const std::string& name = Text(given, "result");
   Job job = TRY(ReadJob(given, "build"));
   job.digests_all = true;
+  job.prepare = &PrepareCleaning;
   BuildInput input;
   if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
     return Fail(Code::kInvalid,

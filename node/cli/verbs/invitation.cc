@@ -52,11 +52,12 @@ std::string DescribeReach(const InvitationView& made) {
 }
 
 std::string DescribeDefaultQuota(const InvitationView& made) {
-  if (!made.default_disk_quota) return "";
+  const std::string amounts = AmountsInWords(DefaultQuotaIn(made));
+  if (amounts.empty()) return "";
   return fmt::format(
-      "\n{} may use half of the cluster's disk space, now {} GB. An administrator can change that "
+      "\n{} may use half of the cluster, now {}. An administrator can change that "
       "with sf namespace limit.\n",
-      made.name_space, *made.default_disk_quota);
+      made.name_space, amounts);
 }
 
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {

@@ -10,6 +10,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
 #include "node/types/endpoints/namespaces.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
@@ -69,22 +70,59 @@ Result<std::string> LossOfLastKey(ApiClient& client, const Target& target) {
       name_space);
 }
 
-/// Its result lists the access that the key has granted, and that remains.
 Result<Outcome> DeleteKey(ApiClient& client, const Arguments& given, Style style) {
   const std::string& deleted = Text(given, "keyname");
-  std::string response;
-  const KeyGrantsView grants = TRY(client.Call(
-      endpoints::kDeleteKey, {Text(given, "namespace"), deleted}, {}, {.text = &response}));
-  const json lines = DescribeGrants(grants, deleted);
+  const std::string response = TRY(
+      SendKeyDeletion(client, given, endpoints::kDeleteKey, {Text(given, "namespace"), deleted}));
+  const json lines = DescribeGrants(TRY(ParseAnswer<KeyDeletionView>(response)), deleted);
   return Outcome{Render(Lines(), style, style == Style::kJson ? response : JsonText(lines))};
+}
+
+std::vector<std::string> DeletedInWords(const KeyDeletionView& deletion) {
+  std::vector<std::string> all;
+  all.reserve(deletion.deleted_keys.size() + deletion.deleted_trusts.size());
+  for (const KeyView& key : deletion.deleted_keys)
+    all.push_back(fmt::format("the key {} of {}", key.name, key.name_space));
+  for (const GrantedTrustView& trust : deletion.deleted_trusts)
+    all.push_back(fmt::format("the trust of {} in {}", trust.name_space, trust.trusted));
+  return all;
 }
 
 }  // namespace
 
-std::vector<std::string> DescribeGrants(const KeyGrantsView& grants, const std::string& deleted) {
+std::vector<Parameter> WithFlagsForAdded(std::vector<Parameter> parameters) {
+  parameters.push_back({"--with-added", "also delete the keys and trusts that were added with it",
+                        &KeyDeletion::with_added, Type::kSwitch});
+  parameters.push_back(
+      {"--keep-added", "leave those valid", &KeyDeletion::keep_added, Type::kSwitch});
+  return parameters;
+}
+
+Result<std::string> SendKeyDeletion(ApiClient& client, const Arguments& given,
+                                    const endpoints::Operation& endpoint,
+                                    const client::Names& names) {
+  const auto send = [&](const KeyDeletion& request) {
+    return client.CallForText(endpoint, names, ToApi(request, Spelling::kShortest));
+  };
+  auto response =
+      send({.with_added = Has(given, "with-added"), .keep_added = Has(given, "keep-added")});
+  if (response || response.error().reason != Reason::kHasAdded || !MayAsk(given)) return response;
+
+  const auto plan =
+      TRY(ParseAnswer<KeyDeletionView>(TRY(send({.with_added = true, .dry_run = true}))));
+  fmt::print(stderr, "{} has added these, directly or indirectly, and may still use them:\n",
+             Printable(names.back()));
+  for (const std::string& line : DeletedInWords(plan))
+    fmt::print(stderr, "  {}\n", Printable(line));
+  if (AskAfresh("Delete them, too?")) return send({.with_added = true});
+  TRY(Confirm("They stay valid."));
+  return send({.keep_added = true});
+}
+
+std::vector<std::string> DescribeGrants(const KeyDeletionView& grants, const std::string& deleted) {
   const std::string origin = !deleted.contains('@') ? "key " + deleted : deleted;
-  std::vector<std::string> lines;
-  lines.reserve(grants.keys.size());
+  std::vector<std::string> lines = DeletedInWords(grants);
+  for (std::string& line : lines) line.insert(0, "Also deleted ");
   for (const KeyView& key : grants.keys) {
     lines.push_back(
         fmt::format("key {0} of {1} originates from {2} and is still valid; to delete it: sf "
@@ -139,11 +177,12 @@ Verb UpdateKeyVerb() {
 }
 
 Verb DeleteKeyVerb() {
-  Verb verb = MakeVerb("delete-key", endpoints::kDeleteKey,
-                       "Delete a key or a person's invitation, and list the keys and trusts "
-                       "created with it. Those are kept, and so are SSH keys in guests.",
-                       "delete-key team1 deploy", Nothing(),
-                       {{"namespace", "its name"}, {"keyname", "name of the key"}});
+  Verb verb =
+      MakeVerb("delete-key", endpoints::kDeleteKey,
+               "Delete a key or a person's invitation. If other keys or trusts were added "
+               "with it, say what becomes of them. SSH keys in guests stay.",
+               "delete-key team1 deploy", Nothing(),
+               WithFlagsForAdded({{"namespace", "its name"}, {"keyname", "name of the key"}}));
   verb.run = &DeleteKey;
   return Confirmed({.loss = &LossOfEach<&LossOfLastKey>}, std::move(verb));
 }

@@ -28,22 +28,26 @@ const Parameter kNamespace = {"namespace", "its name"};
 View NamespaceRecord() {
   return OnTerminal(
       &NamespaceOnTerminal,
-      Record({{"Name", &NamespaceView::name},
-              {"State", &NamespaceView::state},
-              {"Keys", &NamespaceView::keys},
-              {"Lesser keys", &NamespaceView::lesser_keys},
-              {"Trusts", {&NamespaceView::trust, &TrustView::full}},
-              {"Limits", &NamespaceView::limits},
-              {"May reach", &NamespaceView::reach, Format::kReach},
-              {"Public ports", &NamespaceView::public_ports},
-              {"Used", &NamespaceView::used},
-              {"Metadata", &NamespaceView::metadata},
-              {"Parent", &NamespaceView::parent},
-              {"Budget", &NamespaceView::effective_budget},
-              {"Assigned", &NamespaceView::assigned},
-              {"Stop after (s)", &NamespaceView::stop_after, Format::kOptional},
-              {"Default disk quota (GB)", &NamespaceView::default_disk_quota, Format::kOptional},
-              {"Nested virtualization", &NamespaceView::nested_virtualization}}));
+      Record(
+          {{"Name", &NamespaceView::name},
+           {"State", &NamespaceView::state},
+           {"Keys", &NamespaceView::keys},
+           {"Lesser keys", &NamespaceView::lesser_keys},
+           {"Trusts", {&NamespaceView::trust, &TrustView::full}},
+           {"Limits", &NamespaceView::limits},
+           {"May reach", &NamespaceView::reach, Format::kReach},
+           {"Public ports", &NamespaceView::public_ports},
+           {"Used", &NamespaceView::used},
+           {"Metadata", &NamespaceView::metadata},
+           {"Parent", &NamespaceView::parent},
+           {"Budget", &NamespaceView::effective_budget},
+           {"Assigned", &NamespaceView::assigned},
+           {"Stop after (s)", &NamespaceView::stop_after, Format::kOptional},
+           {"Default CPU quota", &NamespaceView::default_cpus_quota, Format::kOptional},
+           {"Default memory quota (MB)", &NamespaceView::default_memory_quota, Format::kOptional},
+           {"Default disk quota (GB)", &NamespaceView::default_disk_quota, Format::kOptional},
+           {"Default address quota", &NamespaceView::default_addresses_quota, Format::kOptional},
+           {"Nested virtualization", &NamespaceView::nested_virtualization}}));
 }
 
 Result<Outcome> ShowNamespace(ApiClient& client, const Arguments& given, Style style) {

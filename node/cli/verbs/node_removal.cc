@@ -234,7 +234,7 @@ Result<std::string> LossWithNode(ApiClient& client, const Target& target) {
 Result<void> NameNextSteps(ApiClient& client, const Arguments& given, std::string& /*response*/) {
   Warn(
       fmt::format("the host of {} still has the cluster's secrets. To revoke its access, run this "
-                  "on a node: sudo sf-node rotate-secrets",
+                  "on a node: sudo sf-node rotate-secrets --authority",
                   Text(given, "node")));
   const auto nodes = client.Call(endpoints::kListNodes, {});
   if (!nodes) return {};  // The node is deleted, and the status has the same advice.

@@ -63,9 +63,8 @@ Verb SetProviderVerb() {
 
 Result<Outcome> RemoveUser(ApiClient& client, const Arguments& given, Style style) {
   const std::string email = Lowered(Text(given, "email"));
-  std::string response;
-  const UserRemovalView removal =
-      TRY(client.Call(endpoints::kRemoveUser, {email}, {}, {.text = &response}));
+  const std::string response = TRY(SendKeyDeletion(client, given, endpoints::kRemoveUser, {email}));
+  const auto removal = TRY(ParseAnswer<UserRemovalView>(response));
   std::vector<std::string> lines = DescribeGrants(removal, email);
   lines.insert(lines.begin(),
                removal.namespaces.empty()
@@ -75,11 +74,11 @@ Result<Outcome> RemoveUser(ApiClient& client, const Arguments& given, Style styl
 }
 
 Verb RemoveUserVerb() {
-  Verb verb =
-      MakeVerb("remove-user", endpoints::kRemoveUser,
-               "Remove a person from all namespaces, and list the keys, trusts and SSH keys "
-               "that she has added. Those are kept.",
-               "remove-user ann@example.edu", Lines(), {{"email", "her address"}});
+  Verb verb = MakeVerb(
+      "remove-user", endpoints::kRemoveUser,
+      "Remove a person from all namespaces. If she has added keys or trusts, say what "
+      "becomes of them. Her SSH keys in guests are only listed.",
+      "remove-user ann@example.edu", Lines(), WithFlagsForAdded({{"email", "her address"}}));
   verb.run = &RemoveUser;
   return verb;
 }

@@ -10,6 +10,8 @@
 #include <set>
 #include <vector>
 
+#include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/commands/backup/closed_ports.h"
@@ -48,6 +50,7 @@ class AccessFilter {
     closed_ports_.Narrow(row, head.schema);
     // The provider may have been replaced or turned off since.
     if (row.IsOf("cluster") && row.Get("name") == "sso") row.Set("value", cache_.cluster.sso);
+    if (row.IsOf("artifacts") && cache_.shared) NarrowSharing(row, *cache_.shared);
     if (row.IsOf("namespace_keys") || row.IsOf("lesser_keys")) return KeepsKey(row);
     return !row.IsOf("namespace_trust") || KeepsTrust(row);
   }
@@ -59,7 +62,7 @@ class AccessFilter {
       fmt::print(stderr,
                  "Warning: any key or trust that was removed after the backup is valid again, and "
                  "any port that was closed is open again, because this machine has no newer "
-                 "records of the cluster.\n");
+                 "records of the cluster. Check which images are shared, too.\n");
       return;
     }
     fmt::print("Compared the keys, trusts and ports with this node's cache of {}.\n", cached_at_);
@@ -97,6 +100,22 @@ class AccessFilter {
     if (!key->read_only && (key->expires_at == 0 || key->expires_at > std::time(nullptr)))
       has_usable_key_.insert(owner);
     return true;
+  }
+
+  void NarrowSharing(BackupRow row, const std::vector<Sharing>& shared) {
+    const auto found = std::ranges::find(shared, ArtifactId(row.Get("uuid")), &Sharing::artifact);
+    // If it was shared again later, the versions before that are private.
+    const bool is_same =
+        found != shared.end() &&
+        found->first_version <= ToNumber<std::int64_t>(row.Get("shared_from")).value_or(0);
+    const Sharing now = is_same ? *found : Sharing();
+    for (const auto& [column, is_shared] :
+         {std::pair("shared", now.with_all), {"shared_with_children", now.with_children}}) {
+      if (row.Get("live") != "1" || row.Get(column) != "1" || is_shared) continue;
+      row.Set(column, "0");
+      left_out_.push_back(fmt::format("the sharing of {}, which ended after the backup",
+                                      WithoutQueries(row.Get("source_url"))));
+    }
   }
 
   bool KeepsTrust(BackupRow row) {

@@ -9,9 +9,9 @@
 
 namespace sf {
 
-/// Calls RestoreBackup(), but leaves out the keys and trusts that this machine's cached rows lack,
-/// closes what they have closed, and prints each. If the cache is not of that cluster, or is older
-/// than the backup, it restores them all, and warns.
+/// Calls RestoreBackup(), but leaves out the keys, trusts and shares that this machine's cached
+/// rows lack, closes what they have closed, and prints each. If the cache is not of that cluster,
+/// or is older than the backup, it restores them all, and warns.
 Result<BackupHead> RestoreWithoutRevokedAccess(const Config& config, const std::string& source,
                                                bool replace);
 

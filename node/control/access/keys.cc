@@ -207,18 +207,4 @@ Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const 
   return AddKey(context, request, space, {wanted, /*replace=*/true});
 }
 
-Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namespace& space,
-                            const std::string& name) {
-  TRY(CheckMayChangeKeys(caller, space));
-  return Together<KeyGrants>(
-      context, store::Finish::kCommit, [&](Context& within) -> Result<KeyGrants> {
-        TRY(within.store.namespaces.Lock(space.name));
-        KeyGrants grants =
-            TRY(within.store.grants.FindGrantsOf(space.name, name, caller.Managed()));
-        TRY(within.store.namespaces.DeleteKey(space.name, name));
-        WakeAll(within);
-        return grants;
-      });
-}
-
 }  // namespace sf::control

@@ -58,8 +58,4 @@ Result<NamespaceKey> AddKey(Context& context, const Request& request, const Name
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
                                 const NamedKeyRequest& wanted);
 
-/// Returns the keys and trusts that the key has set. They stay.
-Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namespace& space,
-                            const std::string& name);
-
 }  // namespace sf::control

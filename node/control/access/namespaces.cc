@@ -70,7 +70,9 @@ Result<bool> MakeNamespace(Context& context, const Caller& caller, const Namespa
     store::NamespaceStore& namespaces = within.store.namespaces;
     if (wanted.parent.empty()) {
       TRY(namespaces.Create(wanted.name, key, caller.AsGrantor()));
-      return namespaces.SetHasDefaultQuota(wanted.name, true);
+      for (const char* const resource : kDefaultQuotaResources)
+        TRY(namespaces.SetHasDefaultQuota(wanted.name, resource, true));
+      return {};
     }
     TRY(namespaces.CreateChild(wanted.name, wanted.parent));
     return key ? namespaces.PutKey(wanted.name, *key, caller.AsGrantor()) : Result<void>();
@@ -103,14 +105,19 @@ Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespac
   if (!caller.IsAdmin() && devices_in(limits) != devices_in(space.limits))
     return Fail(Code::kForbidden, "only the system namespace may set a limit for devices");
   store::NamespaceStore& namespaces = context.store.namespaces;
-  if (changes.contains("disk")) TRY(namespaces.SetHasDefaultQuota(space.name, false));
+  bool ends_default = false;
+  for (const char* const resource : kDefaultQuotaResources) {
+    if (!changes.contains(resource)) continue;
+    TRY(namespaces.SetHasDefaultQuota(space.name, resource, false));
+    ends_default = true;
+  }
   const auto nested = TRY(ReadRequest<LimitsRequest>(changes)).nested_virtualization;
   if (nested && *nested != space.nested_virtualization) {
     if (!caller.IsAdmin())
       return Fail(Code::kForbidden, "only the system namespace may set nested_virtualization");
     TRY(namespaces.SetNestedVirtualization(space.name, *nested));
   }
-  if (nested && limits == space.limits && !changes.contains("disk")) return {};
+  if (nested && limits == space.limits && !ends_default) return {};
   return namespaces.SetLimits(space.name, limits);
 }
 
@@ -119,8 +126,10 @@ Result<void> SetFirstLimits(Context& context, const Request& request, const Name
                             const std::optional<LimitsRequest>& wanted) {
   nlohmann::json given = ToApi(wanted.value_or(LimitsRequest()), Spelling::kShortest);
   // Only the body tells null, which removes the default quota, from an absent field.
-  if (wanted && space.parent.empty() && request.body.at("limits").contains("disk") && !wanted->disk)
-    given["disk"] = nullptr;
+  for (const char* const resource : kDefaultQuotaResources) {
+    if (wanted && space.parent.empty() && request.body.at("limits").contains(resource))
+      given.emplace(resource, nullptr);
+  }
   if (wanted) TRY(ChangeLimits(context, request.caller, space, given));
   std::vector<std::string> missing;
   for (const auto& [resource, most] : space.limits) {
@@ -204,7 +213,7 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
       context, store::Finish::kCommit, [&](Context& within) -> Result<InvitationView> {
         const Namespace space = TRY(NamespaceToInviteTo(within, request, name, wanted));
         InvitationView view{.name_space = space.name.value, .reach = ReachView(space.reach)};
-        view.default_disk_quota = TRY(within.store.namespaces.DefaultDiskQuota(space.name));
+        SetDefaultQuota(view, TRY(within.store.namespaces.DefaultQuota(space.name)));
         NamespaceKey key;
         if (wanted.email) {
           key = TRY(AdmitPerson(within, request, space, *wanted.email, wanted));

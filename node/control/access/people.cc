@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "node/control/access/keys.h"
-#include "node/types/action.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -121,21 +120,6 @@ Result<Memberships> ClaimInvitations(Context& context, const SsoProvider& provid
               "{} is linked to an account at another provider; ask for a new invitation (sf "
               "namespace invite --replace)",
               email);
-}
-
-Result<std::vector<NamespaceId>> RemovePerson(Context& context, const std::string& email) {
-  using Names = std::vector<NamespaceId>;
-  return Together<Names>(context, store::Finish::kCommit, [&](Context& within) -> Result<Names> {
-    Names names;
-    for (const store::Membership& one : TRY(within.store.people.LockMemberships(email))) {
-      TRY(within.store.namespaces.DeleteKey(one.name_space, email));
-      names.push_back(one.name_space);
-    }
-    if (names.empty()) return names;
-    TRY(within.store.events.Add({Action::kPersonRemoved, kSystemNamespace, {{"email", email}}}));
-    WakeAll(within);
-    return names;
-  });
 }
 
 }  // namespace sf::control

@@ -28,7 +28,4 @@ Result<std::vector<store::Membership>> ClaimInvitations(Context& context,
                                                         const std::string& email,
                                                         const std::string& subject);
 
-/// Deletes her keys, and returns their namespaces.
-Result<std::vector<NamespaceId>> RemovePerson(Context& context, const std::string& email);
-
 }  // namespace sf::control

@@ -50,7 +50,8 @@ Result<void> WarnOfHiddenUpload(Context& context, const Request& request, const 
 
 /// `sf build` adds its image only after it has cleaned the guest.
 bool IsOfBuild(const nlohmann::json& metadata) {
-  return metadata.contains(kRecipeKey) && TextAt(metadata, kOriginKey).starts_with(kBuiltFrom);
+  return TextAt(metadata, kRecipeKey).starts_with(kRecipePrefix) &&
+         TextAt(metadata, kOriginKey).starts_with(kBuiltFrom);
 }
 
 }  // namespace

@@ -29,7 +29,9 @@ Result<void> ShareArtifact(Context& context, const Artifact& artifact, bool shar
     if (!artifact.shared && !artifact.shared_with_children)
       return Fail(Code::kForbidden, "artifact {} is not shared", artifact.uuid);
     TRY(artifacts.ShareWithChildren(artifact.uuid, false));
-    return artifacts.Share(artifact.uuid, false);
+    TRY(artifacts.Share(artifact.uuid, false));
+    WakeAll(context);  // A restore learns this from the cache of its node.
+    return {};
   }
   if (artifact.name_space == kSystemNamespace) return artifacts.Share(artifact.uuid, true);
   if (!TRY(context.store.namespaces.Find(artifact.name_space)).budget.empty())

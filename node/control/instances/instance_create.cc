@@ -125,9 +125,11 @@ Result<void> Expose(Context& context, const InstanceId& id, std::vector<Interfac
 }
 
 // The node that serves the networks must know the addresses before the guest asks for them. It also
-// keeps the groups.
+// keeps the groups. Every node guards itself against the guests on a LAN.
 void WakeFor(const Context& context, const Instance& instance) {
   context.wake(instance.node);
+  if (const auto bridges = BridgesFor(context, instance.spec); bridges && !bridges->empty())
+    return WakeAll(context);
   if (!instance.interfaces.empty() || !instance.member.group.empty()) WakeHolder(context);
 }
 

@@ -58,7 +58,11 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
     return {};
   }));
   context.wake(instance.node);
-  WakeHolder(context);
+  if (network.lan) {
+    WakeAll(context);  // Every node guards itself against the guest.
+  } else {
+    WakeHolder(context);
+  }
   return made;
 }
 

@@ -51,6 +51,7 @@ struct HostSettings {
   std::filesystem::path instances_folder;
   std::function<compute::VirtType()> virt_type;  ///< for a guest that starts now
   std::string console_address;                   ///< where serial consoles and screens listen
+  bool has_console_ports = false;                ///< Otherwise, consoles are Unix sockets.
   std::function<std::vector<IpAddress>()> dns_servers;  ///< for networks with NAT; may be empty
   int iops = 0;                                         ///< GUEST_IOPS
   std::function<std::vector<PciDevice>()> pci_devices = {};  ///< as they are now
@@ -151,6 +152,7 @@ class InstanceBuilder {
   Result<void> FitFirmware(Instance& instance, const Images& images);
   Result<void> MakeDisks(const Instance& instance, const Images& images) const;
   Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
+  void NoteConsole(const Instance& instance, bool has_socket);
   Result<void> AvoidTakenPorts(Instance& instance);
   /// Whether its guest may skip IPv6's duplicate address detection.
   static bool MaySkipDad(const Instance& instance, const std::vector<Nic>& nics);

@@ -43,6 +43,8 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
     if (started) {
       steps.Took("libvirt_define", started->define);
       steps.Took("libvirt_create", started->create);
+      // A domain that was running already keeps its console.
+      if (started->create.count() > 0) NoteConsole(instance, !compute::HasConsolePort(xml));
       return {};
     }
     // A rebuild frees the device in the database before the old QEMU has ended.
@@ -54,6 +56,15 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
                             !IsPortFree(settings_.console_address, instance.vdi_port);
     if (!port_taken || attempt >= kPortAttempts) return std::unexpected(started.error());
   }
+}
+
+// A start must also work without the database.
+void InstanceBuilder::NoteConsole(const Instance& instance, bool has_socket) {
+  // A crash of the host leaves the socket behind.
+  if (!has_socket)
+    log::IfFailed("removing a socket", RemoveAll(FilesOf(instance.uuid).console_socket()));
+  if (has_socket != instance.has_console_socket && !rows_.away())
+    log::IfFailed("recording a console", store_.instances.RecordConsole(instance.uuid, has_socket));
 }
 
 Result<void> InstanceBuilder::AvoidTakenPorts(Instance& instance) {
@@ -138,6 +149,7 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
     domain.interfaces.push_back({nic.end.tap, nic.interface.mac, nic.interface.model, nic.end.mtu});
   }
   domain.console = {settings_.console_address, static_cast<std::uint16_t>(instance.console_port)};
+  if (!settings_.has_console_ports) domain.console_socket = files.console_socket().string();
   domain.console_log = files.console_log().string();
   domain.vdi_type =
       spec.video.vdi == ScreenProtocol::kVnc ? compute::VdiType::kVnc : compute::VdiType::kSpice;

@@ -8,6 +8,7 @@
 #include "net/lan_bridges.h"
 #include "net/mesh.h"
 #include "node/base/log.h"
+#include "node/reconcile/networks/lan_guests.h"
 #include "node/reconcile/networks/mesh_peers.h"
 
 namespace sf::reconcile {
@@ -159,6 +160,7 @@ MeshKeeper::MeshKeeper(Options options)
       loop_(options.loop),
       rows_(options.rows),
       guard_(options.settings, options.templates),
+      lan_guard_(options.settings, options.templates),
       nics_(options.settings.cluster_id, options.templates),
       encryption_(self_, options.settings),
       cluster_(std::move(options.cluster)),
@@ -196,6 +198,8 @@ void MeshKeeper::FollowRows() {
   const auto rows = rows_.Last();
   const auto before = std::exchange(followed_, rows);
   if (!before || before->global_changes != rows->global_changes) return job_.Begin();
+  if (LanGuestsIn(*before, mesh_.settings()) != LanGuestsIn(*rows, mesh_.settings()))
+    filters_job_.Begin();
   if (!rows->networks.ChangedSince(before->networks).empty()) {
     // The guard of this host has one table for all meshes.
     if (Networks(*before) != Networks(*rows)) return job_.Begin();
@@ -235,9 +239,16 @@ void MeshKeeper::WatchFilters() {
   watch_->Want(true, false);
 }
 
+Result<void> MeshKeeper::GuardLans() {
+  const auto rows = rows_.Last();
+  if (!rows->networks.contains(kFloatingNetwork)) return {};  // The rows were never read.
+  return lan_guard_.Keep(LanGuestsIn(*rows, mesh_.settings()));
+}
+
 Result<void> MeshKeeper::RestoreFilters() {
   const net::Kernel kernel = TRY(mesh_.Read());
-  const auto guarded = guard_.Keep(Senders(kernel));
+  auto guarded = guard_.Keep(Senders(kernel));
+  if (const auto lans = GuardLans(); !lans) guarded = lans;
   const std::size_t count = TRY(nics_.RestoreRules(TRY(Nics(*rows_.Last(), kernel))));
   if (count > 0)
     log::Warn("the filters of guests were removed, and are loaded again nics={}", count);
@@ -289,6 +300,7 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
     ReportLanProblem(FindLanProblem(wanted_nics, kernel));
     return rows ? nics_.Keep(wanted_nics, *nics) : nics_.Reconnect(wanted_nics);
   }();
+  if (const auto lans = GuardLans(); !lans) pass.nics = lans;
   if (!guarded) pass.nics = guarded;
   if (guarded && pass.outcome.errors.empty()) encrypted_.Write(state);
   return pass;
@@ -407,6 +419,8 @@ Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interf
     const auto error = outcome.errors.find(network.uuid);
     if (error != outcome.errors.end()) return std::unexpected(error->second);
     TRY(guard_.Cover(network.vni, Senders(kernel)));
+  } else {
+    TRY(GuardLans());
   }
   const net::GuestNic nic = TRY(ToGuestNic(*rows_.Last(), interface, network, mtu, kernel));
   TRY(nics_.Make({&nic, 1}));

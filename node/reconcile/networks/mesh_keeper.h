@@ -11,6 +11,7 @@
 
 #include "net/guest_nics.h"
 #include "net/host_guard.h"
+#include "net/lan_guard.h"
 #include "net/nftables.h"
 #include "net/vxlan_mesh.h"
 #include "node/base/event_loop.h"
@@ -106,6 +107,7 @@ class MeshKeeper {
   Result<Pass> Keep();            // worker
   Result<void> KeepOnlyNics();    // worker
   Result<void> RestoreFilters();  // worker
+  Result<void> GuardLans();       // worker
   void WatchFilters();
   void ReportLanProblem(const std::string& problem);  // worker
   /// Returns the rows for a pass that has found these links.
@@ -128,6 +130,7 @@ class MeshKeeper {
   EventLoop& loop_;
   store::CurrentPicture& rows_;
   net::HostGuard guard_;
+  net::LanGuard lan_guard_;
   net::GuestNics nics_;
   MeshEncryption encryption_;
   Published<MeshEncryption::State> encrypted_;  ///< as of the last whole pass

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "node/model/person.h"
+#include "node/store/row_lock.h"
 
 namespace sf::store {
 namespace {
@@ -93,6 +94,20 @@ Result<void> AddLiveGrants(Session& session, const NamespaceId& name,
 
 }  // namespace
 
+Result<void> LockGrantor(Session& session, const NamespaceId& name, const Grantor& by) {
+  if (by.nonce.empty()) return {};
+  TRY(LockRow(session, kNamespaceRows, kSystemNamespace));
+  const auto rows = TRY(session.Query(
+      "SELECT 1 FROM (SELECT namespace FROM namespace_keys WHERE namespace = ? AND nonce = ?"
+      " UNION SELECT namespace FROM lesser_keys WHERE namespace = ? AND nonce = ?) k"
+      " WHERE k.namespace IN (?, ?)"
+      " OR k.namespace IN (SELECT parent FROM namespace_children WHERE namespace = ?)"
+      " OR k.namespace IN (SELECT trusted FROM namespace_trust WHERE namespace = ?)",
+      by.name_space, by.nonce, by.name_space, by.nonce, kSystemNamespace, name, name, name));
+  if (!rows.empty()) return {};
+  return Fail(Code::kUnauthorized, "key {} has just lost its access to {}", by.key_name, name);
+}
+
 Result<void> AddGrant(Session& session, const NamespaceId& name, const std::string& id,
                       const Grantor& by, const std::string& replaced) {
   const std::string first = replaced.empty() ? id : TRY(FirstIdOf(session, replaced));
@@ -119,6 +134,8 @@ Result<void> EndGrantsOf(Session& session, const NamespaceId& name) {
       "UPDATE grants SET ended_at = UNIX_TIMESTAMP() WHERE namespace = ? AND ended_at = 0", name));
   return {};
 }
+
+Result<void> GrantStore::Lock() { return LockRow(database_, kNamespaceRows, kSystemNamespace); }
 
 Result<std::vector<KeyHistory>> GrantStore::ListKeys(const NamespaceId& name) const {
   return database_.OnOneConnection<std::vector<KeyHistory>>(

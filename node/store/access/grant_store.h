@@ -14,6 +14,11 @@ namespace sf::store {
 /// A key's last use is written at most once in so many seconds.
 inline constexpr std::int64_t kKeyUsePeriod = 3600;
 
+/// Call it before `by` sets a key or a trust in `name`. Returns kUnauthorized if it has lost its
+/// key or its trust since its request was admitted. Otherwise it takes the lock of
+/// GrantStore::Lock().
+Result<void> LockGrantor(Session& session, const NamespaceId& name, const Grantor& by);
+
 /// Records who has set the key or trust `id` in `name`. `replaced` is the nonce of the key's former
 /// secret, or empty.
 Result<void> AddGrant(Session& session, const NamespaceId& name, const std::string& id,
@@ -29,6 +34,10 @@ Result<void> EndGrantsOf(Session& session, const NamespaceId& name);
 class GrantStore {
  public:
   explicit GrantStore(Database& database) : database_(database) {}
+
+  /// Within Store::Together(), keeps all keys from setting others. So a key that is being deleted
+  /// cannot escape by adding a successor.
+  Result<void> Lock();
 
   Result<std::vector<KeyHistory>> ListKeys(const NamespaceId& name) const;  ///< by name
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "node/base/number.h"
-#include "node/store/access/disk_quota.h"
+#include "node/store/access/default_quota.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -45,7 +45,7 @@ struct Allowance {
 };
 
 Result<std::vector<Allowance>> AllowancesOf(Session& session, const NamespaceId& name) {
-  const DiskQuota quota = TRY(DiskQuotaOf(session, name));
+  const Quota quota = TRY(QuotasOf(session, name)).at("disk");
   std::vector<Allowance> all;
   if (quota.limit && *quota.limit <= INT64_MAX / kUnit) all.push_back({*quota.limit, {name}});
   if (!quota.by_default) return all;

@@ -39,6 +39,7 @@ Result<void> KeepGrantor(Session& session, const std::string& old_nonce, const s
 
 Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key,
                        const Grantor& by) {
+  TRY(LockGrantor(session, name, by));
   const auto replaced = TRY(RemoveKey(session, name, key.name));
   TRY(AddGrant(session, name, key.nonce, by, replaced));
   if (key.IsLesser()) {
@@ -115,6 +116,7 @@ Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& o
         "SELECT 1 FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
     if (!known.empty()) return {};
     const std::string grant = RandomHex(kIdBytes);
+    TRY(LockGrantor(session, name, by));
     TRY(AddGrant(session, name, grant, by));
     TRY(session.Execute(
         "INSERT INTO namespace_trust (namespace, trusted, grant_id) VALUES (?, ?, ?)", name, other,

@@ -10,15 +10,17 @@
 
 #include "node/base/number.h"
 #include "node/store/access/budgets.h"
-#include "node/store/access/disk_quota.h"
+#include "node/store/access/default_quota.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/row_lock.h"
 #include "node/types/error.h"
+#include "node/types/namespace.h"
 
 namespace sf::store {
 namespace {
 
 constexpr std::int64_t kMostFailed = 10;
+constexpr const char* kGateways = "gateways";
 constexpr std::string_view kInstances =
     "instances i FORCE INDEX (by_owner) WHERE i.namespace = ? AND ";
 
@@ -76,65 +78,69 @@ constexpr std::string_view kSelectCountedFiles =
     " STRAIGHT_JOIN blob_bases t ON t.blob_uuid = d.uuid"
     " STRAIGHT_JOIN blobs b ON b.uuid = t.base_uuid WHERE {0} AND a.live = 1";
 
-/// Returns SQL for the bytes of the files and uploads of some namespaces. `owners` is a comparison
-/// such as "= ?", which occurs three times.
-std::string SumOfFileBytes(std::string_view owners) {
-  return fmt::format(
-      "(SELECT COALESCE(SUM(size), 0) FROM ({}) files)"
-      " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for {})",
-      fmt::format(kSelectCountedFiles, fmt::format("a.namespace {}", owners), kVersionCounts),
-      owners);
-}
-
 std::int64_t RoundedUpToGb(std::int64_t bytes) {
   const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
   return (bytes + gigabyte - 1) / gigabyte;
 }
 
-/// Returns how much the namespace uses of each resource for which `is_wanted`. Others may be 0,
-/// because each sum reads all its objects of a kind.
-Result<Limits> SumUp(Session& session, const NamespaceId& name,
+/// Returns how much the `owners` use of each resource for which `is_wanted`. Others may be 0,
+/// because each sum reads all its objects of a kind. One statement serves a class of any size.
+Result<Limits> SumUp(Session& session, const std::vector<NamespaceId>& owners,
                      const std::function<bool(const char*)>& is_wanted,
                      std::int64_t file_bytes = 0) {
+  std::vector<Parameter> names;
+  const std::string among = AnyOf("", owners, names);
+  const std::string owned = "namespace" + among;
   // A deleted member of a group keeps its interfaces for its successor.
-  constexpr std::string_view kAddresses =
+  const std::string addresses = fmt::format(
       "(SELECT COUNT(*) FROM instances o FORCE INDEX (by_owner)"
-      " STRAIGHT_JOIN interfaces f ON f.instance_uuid = o.uuid WHERE o.namespace = ?"
+      " STRAIGHT_JOIN interfaces f ON f.instance_uuid = o.uuid WHERE o.{0}"
       " AND (o.state <> 'deleted' OR (o.state = 'deleted' AND o.group_uuid > ''))"
       " AND f.live = 1 AND f.floating <> '')"
       " + (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
-      " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> '')";
-  constexpr std::string_view kNetworks =
-      "(SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted' AND NOT for_jobs)";
-  static const std::string kFiles = SumOfFileBytes("= ?");
-  static const std::string kFailed =
-      fmt::format("(SELECT COUNT(*) FROM {}i.state = 'error' AND NOT {})", kInstances, kTakesRoom);
-  static const std::string kOfInstances = fmt::format(
+      " FROM networks WHERE {0} AND state <> 'deleted' AND routed <> '')",
+      owned);
+  const auto networks = [&owned](std::string_view condition) {
+    return fmt::format("(SELECT COUNT(*) FROM networks WHERE {} AND state <> 'deleted' AND {})",
+                       owned, condition);
+  };
+  const std::string files = fmt::format(
+      "(SELECT COALESCE(SUM(size), 0) FROM ({}) files)"
+      " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for{})",
+      fmt::format(kSelectCountedFiles, "a." + owned, kVersionCounts), among);
+  const std::string instances =
+      fmt::format("instances i FORCE INDEX (by_owner) WHERE i.{} AND ", owned);
+  const std::string failed =
+      fmt::format("(SELECT COUNT(*) FROM {}i.state = 'error' AND NOT {})", instances, kTakesRoom);
+  const std::string of_instances = fmt::format(
       "{}, COUNT(*), COALESCE(SUM(JSON_LENGTH(i.devices)), 0){} FROM {}{}", RoomTaken("0"),
       SumsOfReservations({"quota_cpus", "quota_memory_mb", "quota_disk_gb", "quota_devices"},
-                         "r.namespace = ?"),
-      kInstances, kTakesRoom);
+                         "r." + owned),
+      instances, kTakesRoom);
   const auto sum = [&is_wanted](const char* resource, std::string_view sql) -> std::string_view {
     return is_wanted(resource) ? sql : "0";
   };
   const bool reads_instances =
       std::ranges::any_of(std::array{"cpus", "memory", "disk", "instances", "devices"}, is_wanted);
   const std::string sql =
-      fmt::format("SELECT {}, {}, {}, {},{}", sum("addresses", kAddresses),
-                  sum("networks", kNetworks), sum(kFailedInstances, kFailed), sum("disk", kFiles),
-                  reads_instances ? kOfInstances : " 0, 0, 0, 0, 0, 0, 0, 0, 0");
-  const std::vector<Parameter> names(static_cast<std::size_t>(std::ranges::count(sql, '?')),
-                                     Parameter(name.value));
-  const Row row = TRY(session.QueryBound(sql, names)).at(0);
+      fmt::format("SELECT {}, {}, {}, {}, {},{}", sum("addresses", addresses),
+                  sum("networks", networks("NOT for_jobs")), sum(kFailedInstances, failed),
+                  sum("disk", files), sum(kGateways, networks("floating_gateway <> ''")),
+                  reads_instances ? of_instances : " 0, 0, 0, 0, 0, 0, 0, 0, 0");
+  const auto marks = static_cast<std::size_t>(std::ranges::count(sql, '?'));
+  std::vector<Parameter> values;
+  while (values.size() < marks) values.append_range(names);
+  const Row row = TRY(session.QueryBound(sql, values)).at(0);
   return Limits{
       {"addresses", row.Integer(0)},
       {"networks", row.Integer(1)},
       {kFailedInstances, row.Integer(2)},
-      {"cpus", row.Integer(4) + row.Integer(9)},
-      {"memory", row.Integer(5) + row.Integer(10)},
-      {"disk", row.Integer(6) + row.Integer(11) + RoundedUpToGb(row.Integer(3) + file_bytes)},
-      {"instances", row.Integer(7)},
-      {"devices", row.Integer(8) + row.Integer(12)}};
+      {kGateways, row.Integer(4)},
+      {"cpus", row.Integer(5) + row.Integer(10)},
+      {"memory", row.Integer(6) + row.Integer(11)},
+      {"disk", row.Integer(7) + row.Integer(12) + RoundedUpToGb(row.Integer(3) + file_bytes)},
+      {"instances", row.Integer(8)},
+      {"devices", row.Integer(9) + row.Integer(13)}};
 }
 
 std::unexpected<Error> OverQuota(Shortage shortage, std::unexpected<Error> failure) {
@@ -156,34 +162,17 @@ std::unexpected<Error> Exceeded(const NamespaceId& name, std::string_view resour
            remark));
 }
 
-/// Returns the GB that these namespaces use together. One statement serves a class of any size.
-Result<std::int64_t> DiskUseOf(Session& session, const std::vector<NamespaceId>& owners,
-                               std::int64_t file_bytes) {
-  std::vector<Parameter> values;
-  const std::string among = AnyOf("", owners, values);
-  for (int use = 0; use < 4; ++use) AnyOf("", owners, values);
-  const auto rows = TRY(session.QueryBound(
-      fmt::format("SELECT COALESCE(SUM(i.disk_gb), 0), {}{} FROM instances i FORCE INDEX (by_owner)"
-                  " WHERE i.namespace {} AND {}",
-                  SumOfFileBytes(among),
-                  SumsOfReservations({"quota_disk_gb"}, "r.namespace " + among), among, kTakesRoom),
-      values));
-  return rows.at(0).Integer(0) + rows[0].Integer(2) +
-         RoundedUpToGb(rows[0].Integer(1) + file_bytes);
-}
-
-Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, std::int64_t more_gb,
-                               std::int64_t file_bytes) {
-  const DiskQuota quota = TRY(DiskQuotaOf(session, name));
-  if (!quota.by_default) return {};
-  if (quota.top != name) TRY(LockRow(session, kNamespaceRows, quota.top));
-  const std::int64_t used = TRY(DiskUseOf(session, TRY(SharersOf(session, quota)), file_bytes));
-  if (used + more_gb <= *quota.by_default) return {};
-  return Exceeded(
-      name, "disk", used, *quota.by_default, more_gb,
-      fmt::format("; by default, {0}{1} may use half of the cluster's disk space; an "
-                  "administrator can change that with: sf namespace limit {0} --disk SIZE",
-                  quota.top, quota.includes_children ? " and its children" : ""));
+std::string ExplainDefault(std::string_view resource, const Quota& quota) {
+  const std::string_view supply = resource == "cpus"   ? "CPUs"
+                                  : resource == "disk" ? "disk space"
+                                  : resource == "addresses"
+                                      ? "floating addresses, and each network with NAT takes one"
+                                      : resource;
+  return fmt::format(
+      "; by default, {0}{1} may use half of the cluster's {2}; an administrator can "
+      "change that with: sf namespace limit {0} --{3} {4}",
+      quota.top, quota.includes_children ? " and its children" : "", supply, resource,
+      UnitOf(resource).empty() ? "N" : "SIZE");
 }
 
 }  // namespace
@@ -223,8 +212,9 @@ Result<NamespaceRules> LockNamespaceRules(Session& session, const NamespaceId& n
 }
 
 Result<Limits> UseOf(Session& session, const NamespaceId& name) {
-  Limits use = TRY(SumUp(session, name, [](const char*) { return true; }));
+  Limits use = TRY(SumUp(session, {name}, [](const char*) { return true; }));
   use.erase(kFailedInstances);
+  use.erase(kGateways);
   return use;
 }
 
@@ -264,17 +254,50 @@ std::string FindExcess(const Limits& limits, const Limits& needs) {
   return "";
 }
 
+Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, const Limits& more,
+                               std::int64_t file_bytes) {
+  const auto is_requested = [&more](const char* resource) { return more.contains(resource); };
+  if (std::ranges::none_of(kDefaultQuotaResources, is_requested)) return {};
+  auto quotas = TRY(QuotasOf(session, name));
+  std::erase_if(quotas, [&more](const auto& one) {
+    return !one.second.by_default || !more.contains(one.first);
+  });
+  // A request that can never fit must name that resource, or its client would wait.
+  const auto never_fits = [&more](const auto& one) {
+    return more.at(one.first) > one.second.by_default;
+  };
+  if (std::ranges::any_of(quotas, never_fits)) std::erase_if(quotas, std::not_fn(never_fits));
+
+  const auto is_wanted = [&quotas](std::string_view resource) {
+    return quotas.contains(std::string(resource == kGateways ? "addresses" : resource));
+  };
+  std::map<bool, Limits> sums;  // with and without the children
+  for (const auto& [resource, quota] : quotas) {
+    if (!sums.contains(quota.includes_children)) {
+      if (quota.top != name) TRY(LockRow(session, kNamespaceRows, quota.top));
+      Limits sum = TRY(SumUp(session, TRY(SharersOf(session, quota)), is_wanted, file_bytes));
+      sum["addresses"] += sum[kGateways];
+      sums[quota.includes_children] = std::move(sum);
+    }
+    const std::int64_t used = sums[quota.includes_children][resource];
+    const std::int64_t most = quota.by_default.value_or(0);
+    if (used + more.at(resource) > most)
+      return Exceeded(name, resource, used, most, more.at(resource),
+                      ExplainDefault(resource, quota));
+  }
+  return {};
+}
+
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more, std::int64_t file_bytes) {
   // A request that can never fit must name that limit, or its client would wait.
   const std::string excess = FindExcess(limits, more);
-  if (more.contains("disk") && excess.empty())
-    TRY(CheckDefaultQuota(session, name, more.at("disk"), file_bytes));
+  if (excess.empty()) TRY(CheckDefaultQuota(session, name, more, file_bytes));
   if (limits.empty()) return {};
   const auto is_checked = [&](const std::string& resource) {
     return more.contains(resource) && (limits.contains(resource) || resource == kFailedInstances);
   };
-  const Limits used = TRY(SumUp(session, name, is_checked, file_bytes));
+  const Limits used = TRY(SumUp(session, {name}, is_checked, file_bytes));
   if (more.contains(kFailedInstances) && used.at(kFailedInstances) >= kMostFailed) {
     return OverQuota(Shortage::kPermanent, Fail(Code::kNoCapacity,
                                                 "namespace {} has {} failed instances, and its "

@@ -45,9 +45,13 @@ std::string FindExcess(const Limits& limits, const Limits& needs);
 /// kNoCapacity if the namespace would exceed a limit with `more`. Checks only the resources in
 /// `more`, because others may exceed a limit that is newer than they are. Names the limit, and what
 /// uses it. `file_bytes` are added to those of its files, before these are rounded to GB. The
-/// default disk quota counts, too: see DiskQuota.
+/// default quota counts, too: see Quota.
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more, std::int64_t file_bytes = 0);
+
+/// Checks only the default quota. Its floating addresses include the gateways of networks.
+Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, const Limits& more,
+                               std::int64_t file_bytes = 0);
 
 /// Whether the file counts against the namespace's quota. This reads only the uses of that file.
 Result<bool> CountsForQuota(Session& session, const NamespaceId& name, const BlobId& blob);

@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 #include <set>
 #include "node/store/access/budgets.h"
-#include "node/store/access/disk_quota.h"
+#include "node/store/access/default_quota.h"
 #include "node/store/access/grant_store.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
@@ -352,17 +352,20 @@ Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& li
   });
 }
 
-Result<std::optional<std::int64_t>> NamespaceStore::DefaultDiskQuota(
-    const NamespaceId& name) const {
-  return TRY(database_.OnOneConnection<DiskQuota>(
-                 [&](Session& session) { return DiskQuotaOf(session, name); }))
-      .by_default;
+Result<Limits> NamespaceStore::DefaultQuota(const NamespaceId& name) const {
+  return database_.OnOneConnection<Limits>([&](Session& session) -> Result<Limits> {
+    Limits amounts;
+    for (const auto& [resource, quota] : TRY(QuotasOf(session, name))) {
+      if (quota.by_default) amounts[resource] = *quota.by_default;
+    }
+    return amounts;
+  });
 }
 
-Result<void> NamespaceStore::SetHasDefaultQuota(const NamespaceId& name, bool has_default) {
-  TRY(database_.Execute("UPDATE namespaces SET has_default_quota = ? WHERE name = ?", has_default,
-                        name));
-  return {};
+Result<void> NamespaceStore::SetHasDefaultQuota(const NamespaceId& name, std::string_view resource,
+                                                bool has_default) {
+  return database_.Transaction<void>(
+      [&](Session& session) { return SetHasDefault(session, name, resource, has_default); });
 }
 
 // The rows of the instances change as well, so that all nodes read them again.

@@ -54,9 +54,10 @@ class NamespaceStore {
   Result<Limits> Use(const NamespaceId& name) const;
   /// Replaces all limits. What exceeds a new limit stays. kNotFound; kNoCapacity past a budget.
   Result<void> SetLimits(const NamespaceId& name, const Limits& limits);
-  /// See DiskQuota. Returns the default quota in GB, if it applies to this namespace.
-  Result<std::optional<std::int64_t>> DefaultDiskQuota(const NamespaceId& name) const;
-  Result<void> SetHasDefaultQuota(const NamespaceId& name, bool has_default);
+  /// See Quota. Returns the default of each resource for which it applies to this namespace.
+  Result<Limits> DefaultQuota(const NamespaceId& name) const;
+  Result<void> SetHasDefaultQuota(const NamespaceId& name, std::string_view resource,
+                                  bool has_default);
   /// Its instances get the change at their next start.
   Result<void> SetNestedVirtualization(const NamespaceId& name, bool allowed);
   /// kNoCapacity if its children do not fit. kConflict for a child, and for an empty budget while

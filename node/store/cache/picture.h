@@ -107,7 +107,9 @@ struct Picture {
   std::map<NamespaceId, std::set<NamespaceId>> children;        ///< of each namespace with a budget
   std::vector<NodeRecord> nodes;                                ///< by name
   std::vector<Group> groups;                                    ///< by namespace and name
-  Tasks tasks;                                                  ///< of the node that reads
+  /// The shared artifacts, only for a restore. It is unset in the file of an earlier release.
+  std::optional<std::vector<Sharing>> shared = {};
+  Tasks tasks;  ///< of the node that reads
   ClusterRows cluster;
   double as_of = 0;  ///< when they were read: seconds since the epoch, by the database's clock
   /// Increases with every change, except for heartbeats and the renewals of leases.

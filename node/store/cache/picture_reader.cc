@@ -44,6 +44,8 @@ constexpr char kChanges[] =
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
     " UNION ALL SELECT 'labs', CAST(SUM(CRC32(CONCAT_WS(' ', namespace, name_hash, delete_at)))"
     " AS CHAR), '', '' FROM lab_deadlines"
+    " UNION ALL SELECT 'shared', CAST(SUM(CRC32(CONCAT_WS(' ', uuid, shared, shared_with_children,"
+    " shared_from))) AS CHAR), '', '' FROM ({}) a"
     // Nodes have no time of their last change, because each heartbeat would set it.
     " UNION ALL SELECT 'nodes', CAST(SUM(CRC32(CONCAT_WS(' ', name, ip, gossip_port, pid, state,"
     " drained, mesh_key, public_ip, public_ip6, addresses4, addresses6,"
@@ -75,7 +77,7 @@ std::string MakeChangesQuery() {
   for (const Setting& setting : kSettings) {
     if (setting.caching.member != nullptr) names.push_back(fmt::format("'{}'", setting.name));
   }
-  return fmt::format(kChanges, fmt::join(names, ", "));
+  return fmt::format(kChanges, fmt::join(names, ", "), kSelectShared);
 }
 
 /// Calls `read` with the keys in groups of three fixed sizes, so that few statements are prepared.
@@ -157,8 +159,11 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
     picture.trusted_by = TRY(store_.namespaces.TrustedBy());
     picture.children = TRY(store_.namespaces.Children());
   }
+  const bool same_shared = changes.shared == shared_;
+  if (whole || !same_shared) picture.shared = TRY(store_.artifacts.ListShared());
   const bool same_groups = changes.groups == groups_;
-  if (!same_groups) picture.groups = TRY(store_.groups.List({}));
+  // After a restore, other groups may have the same sums.
+  if (whole || !same_groups) picture.groups = TRY(store_.groups.List({}));
   const bool same_nodes = changes.nodes == nodes_;
   const bool with_nodes = with_heartbeats || whole || !same_nodes;
   if (with_nodes) {
@@ -169,7 +174,7 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   }
   const bool is_global = !same_nodes || changes.cluster != last.cluster;
   if (is_global) ++picture.global_changes;
-  if (is_global || !same_groups || !objects.empty() || changes.tasks != last.tasks)
+  if (is_global || !same_groups || !same_shared || !objects.empty() || changes.tasks != last.tasks)
     ++picture.changes;
 
   picture.cluster = std::move(changes.cluster);
@@ -181,6 +186,7 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   groups_ = changes.groups;
   labs_ = changes.labs;
   kept_ = changes.kept;
+  shared_ = changes.shared;
   nodes_ = changes.nodes;
   whole_due_ = next_whole;
   return picture;
@@ -202,10 +208,11 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(const Picture& last, b
       changes.groups = fmt::format("{} {} {}", row.Text(1), row.Text(2), row.Text(3));
       continue;
     }
-    if (kind == "nodes" || kind == "labs" || kind == "kept") {
+    if (kind == "nodes" || kind == "labs" || kind == "kept" || kind == "shared") {
       (kind == "nodes"  ? changes.nodes
        : kind == "labs" ? changes.labs
-                        : changes.kept) = row.Text(1);
+       : kind == "kept" ? changes.kept
+                        : changes.shared) = row.Text(1);
       continue;
     }
     if (TakeClusterRow(row, changes.cluster) || TakeTask(row, changes.tasks)) continue;

@@ -47,6 +47,7 @@ class PictureReader {
     std::string groups;  ///< differs after each change of a group
     std::string labs;    ///< differs after each change of a lab's deadline; empty if there is none
     std::string kept;    ///< the same for the kept disks of this node
+    std::string shared;  ///< the same for the shared artifacts
     std::string nodes;   ///< differs after each change of a node that a job must follow
   };
 
@@ -66,6 +67,7 @@ class PictureReader {
   std::string groups_;                               ///< Changes::groups when they were read
   std::string labs_;                                 ///< the same for Changes::labs
   std::string kept_;                                 ///< the same for Changes::kept
+  std::string shared_;                               ///< the same for Changes::shared
   std::string nodes_;                                ///< the same for Changes::nodes
   std::chrono::steady_clock::time_point whole_due_;  ///< when to compare all rows again
 };

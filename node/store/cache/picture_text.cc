@@ -64,6 +64,7 @@ Result<void> ParseSections(const json& text, Picture& picture) {
   }
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
+  TRY(DecodeInto(text.value("shared", json()), picture.shared, "shared"));
   picture.trusted_by = ParseRelation(text.at("trusted_by"));
   picture.children = ParseRelation(text.value("children", json::object()));
   for (const auto& [name, keys] : text.at("keys").items()) {
@@ -164,6 +165,7 @@ json SectionsOf(const Picture& picture) {
   json sections = {{"as_of", picture.as_of},
                    {"nodes", Encoded(picture.nodes)},
                    {"groups", Encoded(picture.groups)},
+                   {"shared", Encoded(picture.shared)},
                    {"keys", std::move(keys)},
                    {"lesser_keys", std::move(lesser_keys)},
                    {"trusted_by", RelationToJson(picture.trusted_by)},

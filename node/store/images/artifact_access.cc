@@ -51,6 +51,11 @@ Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared)
   });
 }
 
+Result<std::vector<Sharing>> ArtifactStore::ListShared() const {
+  return SelectRecords<Sharing>(database_, "a",
+                                fmt::format("({}) a ORDER BY a.uuid", kSelectShared), {});
+}
+
 Result<void> ArtifactStore::RecordDownload(const BlobId& blob, const NamespaceScope& among,
                                            bool is_part) {
   constexpr double kLongestPause = 3600;

@@ -15,6 +15,13 @@
 
 namespace sf::store {
 
+/// SQL for the shared artifacts. Each part has its index.
+inline constexpr std::string_view kSelectShared =
+    "SELECT uuid, shared, shared_with_children, shared_from FROM artifacts WHERE live = 1 AND "
+    "shared = 1"
+    " UNION SELECT uuid, shared, shared_with_children, shared_from FROM artifacts"
+    " WHERE live = 1 AND shared_with_children = 1";
+
 /// Finds the live artifact of `type` and `url` in `name_space`, or creates it in state initial. One
 /// in error becomes initial again, so that it gets another try.
 Result<ArtifactId> EnsureArtifact(Session& session, const NamespaceId& name_space,
@@ -117,6 +124,7 @@ class ArtifactStore {
   Result<void> DeleteVersion(const ArtifactId& id, std::int64_t index);
   Result<void> Share(const ArtifactId& id, bool shared);
   Result<void> ShareWithChildren(const ArtifactId& id, bool shared);
+  Result<std::vector<Sharing>> ListShared() const;
 
   /// Adds an event to the snapshots, uploads and labels with this blob, in the namespaces `among`.
   /// A download in parts gets only one.

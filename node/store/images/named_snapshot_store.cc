@@ -8,7 +8,7 @@
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
-#include "node/store/access/disk_quota.h"
+#include "node/store/access/default_quota.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/images/snapshot_series.h"
@@ -61,7 +61,7 @@ Result<void> CheckWithinTwiceTheQuota(Session& session, const Instance& instance
   // A series below 1 GB is not worth reading all files of the namespace.
   if (!instance.snapshots || bytes < kUnit / instance.snapshots->keep) return {};
   const NamespaceId& owner = instance.spec.name_space;
-  const auto quota_gb = TRY(DiskQuotaOf(session, owner)).Lowest();
+  const auto quota_gb = TRY(QuotasOf(session, owner)).at("disk").Lowest();
   if (!quota_gb || *quota_gb > INT64_MAX / kUnit) return {};
   auto fits = CheckLimits(session, owner, limits, {{"disk", 0}}, bytes - *quota_gb * kUnit);
   if (fits || fits.error().code != Code::kNoCapacity) return fits;

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "node/base/uuid.h"
-#include "node/store/access/disk_quota.h"
+#include "node/store/access/default_quota.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
@@ -38,7 +38,7 @@ Result<std::vector<Snapshot>> SelectSnapshots(auto& source, const InstanceId& in
 // Files count in whole GB, so a namespace at its limit may still have space for the snapshot,
 // unless its instances alone reach that limit.
 Result<void> CheckHasQuotaLeft(Session& session, const NamespaceId& name) {
-  const DiskQuota quota = TRY(DiskQuotaOf(session, name));
+  const Quota quota = TRY(QuotasOf(session, name)).at("disk");
   const auto lowest = quota.Lowest();
   if (!lowest) return {};
   const auto disks = TRY(session.Query(

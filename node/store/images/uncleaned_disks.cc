@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "node/base/json_text.h"
+
 namespace sf::store {
 namespace {
 
@@ -41,6 +43,17 @@ Result<void> NoteIfUncleaned(Database& database, const BlobId& blob, const Insta
   return {};
 }
 
+Result<void> NoteIfGivesAccess(Session& session, const InstanceId& instance,
+                               const nlohmann::json& commands) {
+  const std::string text = JsonText(commands);
+  if (!text.contains("authorized_keys") && !text.contains("chpasswd")) return {};
+  TRY(
+      session.Execute("UPDATE instances SET spec = JSON_SET(spec, '$.user_data_of', namespace),"
+                      " version = version + 1 WHERE uuid = ?",
+                      instance));
+  return {};
+}
+
 Result<void> NoteCleaned(Database& database, const BlobId& blob, const NamespaceId& builder) {
   TRY(database.Execute(fmt::format("UPDATE blobs b JOIN namespaces n ON n.name = ?"
                                    " SET b.user_data_of = '' WHERE b.uuid = ? AND {}",
@@ -66,7 +79,7 @@ Result<void> CheckSharesNoUserData(Session& session, const ArtifactId& artifact,
   const bool is_label = rows[0].Text(0) == "label";
   const std::string name = is_label ? url.substr(url.rfind('/') + 1) : "NAME";
   constexpr std::string_view kCause =
-      "was saved from an instance with user data or a password, which are still on its disk";
+      "may still have the user data, passwords or SSH keys of the instance that it came from";
   if (change == ArtifactChange::kNewVersion) {
     return Fail(Code::kConflict,
                 "the new version of {0} cannot be shared, because it {1}; save it as {2}-raw, and "

@@ -9,7 +9,7 @@
 #include "node/model/instance.h"
 #include "node/store/sql/database.h"
 
-// cloud-init keeps user data and the hash of a password on the guest's disk, so a copy of such a
+// User data, the hash of a password and SSH keys stay on the guest's disk, so a copy of such a
 // disk must not be shared until `sf build` has cleaned it. The blob records whose they are.
 //
 // That concerns only the namespaces that manage their owner. Any other one may have uploaded the
@@ -21,6 +21,10 @@ namespace sf::store {
 /// began blank has no files of cloud-init.
 Result<void> NoteIfUncleaned(Database& database, const BlobId& blob, const Instance& instance,
                              std::string_view device);
+
+/// Call it for each operation of the agent. Notes if its `commands` set a password or an SSH key.
+Result<void> NoteIfGivesAccess(Session& session, const InstanceId& instance,
+                               const nlohmann::json& commands);
 
 /// Records that a build in the namespace `builder` has made `blob`.
 Result<void> NoteCleaned(Database& database, const BlobId& blob, const NamespaceId& builder);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/instances/agent_operation_store.h"
+#include "node/store/images/uncleaned_disks.h"
 
 #include <algorithm>
 
@@ -138,6 +139,7 @@ Result<AgentOperation> AgentOperationStore::Create(const InstanceId& instance, c
     made.name_space = TRY(LockReadyInstance(session, instance));
     TRY(MakeRoomForOperation(session, instance));
     TRY(InsertAgentOperation(session, made, input));
+    TRY(NoteIfGivesAccess(session, instance, commands));
     for (const BlobId& blob : BlobsToPut(commands)) TRY(KeepBlob(session, made.uuid, blob));
     return events_.Add(session, EventOf(Action::kAgentRequested, made));
   }));

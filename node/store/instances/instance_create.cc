@@ -77,6 +77,7 @@ Result<void> InsertInstance(Session& session, const Instance& made, const Repeat
           .Set("member_needs_agent", made.member.needs_agent)
           .Set("waits_for_node", made.waits_for_node)
           .Set("disks_from", made.disks_from)
+          .Set("has_console_socket", made.has_console_socket)
           .Set("lineage", LineageOf(made))
           .Set("login_user", made.login.user)
           .Set("host_keys", made.login.host_keys)
@@ -201,6 +202,7 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const CreateOpt
     if (made.restart && made.stop_at > 0 && options.predecessor->stop_at > 0)
       made.stop_at = options.predecessor->stop_at;
     made.nested_virtualization = rules.nested_virtualization;
+    made.has_console_socket = !ports_.are_open;
     if (made.snapshots) BeginSchedule(*made.snapshots, rules.now);
     if (made.spec.lineage.empty()) made.creation = {rules.now, CurrentCreator()};
     TRY(CheckQuota(session, made, options.predecessor, rules.limits));
@@ -365,6 +367,13 @@ Result<void> InstanceStore::RecordDevices(const Instance& instance) {
     }
     return {};
   });
+}
+
+Result<void> InstanceStore::RecordConsole(const InstanceId& id, bool has_socket) {
+  TRY(database_.Execute(
+      "UPDATE instances SET has_console_socket = ?, version = version + 1 WHERE uuid = ?",
+      has_socket, id));
+  return {};
 }
 
 Result<void> InstanceStore::RecordUefi(const InstanceId& id) {

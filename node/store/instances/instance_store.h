@@ -59,6 +59,7 @@ inline std::string SumsOfReservations(std::initializer_list<std::string_view> co
 struct ConsolePorts {
   int first = 30000;
   int last = 39999;
+  bool are_open = true;  ///< for consoles on this node; the other nodes probably do the same
 };
 
 /// Selects the instances of a listing. Unset fields match all.
@@ -126,6 +127,7 @@ class InstanceStore {
                                                const std::string& body_digest) const;
   /// Records the types, buses and names of its disks.
   Result<void> RecordDevices(const Instance& instance);
+  Result<void> RecordConsole(const InstanceId& id, bool has_socket);
   /// Records that its image needs UEFI.
   Result<void> RecordUefi(const InstanceId& id);
 

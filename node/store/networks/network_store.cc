@@ -246,6 +246,8 @@ Result<Network> NetworkStore::Create(const Network& wanted, NetworkOrigin origin
                       {{"networks", origin == NetworkOrigin::kReplacement ? 0 : 1}}));
     }
     if (made.provide_nat) {
+      if (origin != NetworkOrigin::kReplacement)
+        TRY(CheckDefaultQuota(session, made.name_space, {{"addresses", 1}}));
       made.floating_gateway = TRY(TakeFloatingAddress(session, made.uuid.value));
     }
     Result<void> inserted;

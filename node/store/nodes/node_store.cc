@@ -176,6 +176,9 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
   }
   TRY(RemoveDatabaseHost(session, rows[0].Text(2)));
   TRY(RemoveFromList(session, kDatabaseClients, rows[0].Text(2)));
+  // Another machine may take over the name, and with it the row.
+  TRY(session.Execute(
+      "REPLACE INTO cluster (name, value) VALUES ('node_deleted_at', UNIX_TIMESTAMP())"));
   TRY(session.Execute("UPDATE namespace_keys SET orphaned = TRUE WHERE made_on = ?", node));
   TRY(
       session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
@@ -259,6 +262,14 @@ Result<std::vector<NodeId>> NodeStore::ListDeleted() const {
   for (const Row& row : TRY(database_.Query("SELECT name FROM nodes WHERE state = 'deleted'")))
     names.emplace_back(row.Text(0));
   return names;
+}
+
+// Releases up to 0.8.0 have not recorded the time, but the deletion followed the last heartbeat.
+Result<std::int64_t> NodeStore::LastDeletionTime() const {
+  const auto rows =
+      TRY(database_.Query("SELECT (SELECT value FROM cluster WHERE name = 'node_deleted_at'),"
+                          " (SELECT MAX(heartbeat) FROM nodes WHERE state = 'deleted')"));
+  return std::max(rows.at(0).Integer(0), static_cast<std::int64_t>(rows[0].Real(1)));
 }
 
 Result<NodeRecord> NodeStore::Find(const NodeId& node) const {

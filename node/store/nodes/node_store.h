@@ -44,6 +44,8 @@ class NodeStore {
   /// Does the same, but leaves out that use, which takes a query of all instances.
   Result<std::vector<NodeRecord>> ListWithoutUse() const;
   Result<std::vector<NodeId>> ListDeleted() const;
+  /// Returns when a node was last deleted, in seconds since the epoch, or 0.
+  Result<std::int64_t> LastDeletionTime() const;
   Result<NodeRecord> Find(const NodeId& node) const;
   /// Puts the instances of `node` in error, because it was silent for `silence_s`, and returns
   /// their number. Only the holder of the role may do that: kConflict, without any change, unless

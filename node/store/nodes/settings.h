@@ -83,6 +83,7 @@ inline constexpr auto kSettings = [] {
       {"gossip_keys", Cached(&C::key_ring), kClusterOrBackup, kDropped},
       {"token_secret", kUncached, kClusterOrBackup, kDropped},
       {"authority", kUncached, kClusterOrBackup, kKept},
+      {"node_deleted_at", kUncached, kClusterOrBackup, kKept},
 
       // The state of a rotation in a backup is out of date.
       {"rotation", Cached(&C::rotation), kCluster, kDropped},

@@ -168,12 +168,13 @@ inline constexpr Endpoint<KeyRequest, std::string> kReplaceNamedKey = {
      .errors = {403, 409},
      .example = R"("deploy")"}};
 
-inline constexpr Endpoint<Empty, KeyGrantsView> kDeleteKey = {
+inline constexpr Endpoint<KeyDeletion, KeyDeletionView> kDeleteKey = {
     {.id = "deleteKey",
      .method = kDelete,
      .path = "/auth/namespaces/{name}/keys/{key}",
-     .summary = "Delete a key. Its tokens become invalid. The keys and trusts that it has set are "
-                "kept, and are listed in the response."}};
+     .summary = "Delete a key. Its tokens become invalid. If it has set other keys or trusts, this "
+                "needs with_added or keep_added, unless it is your own key.",
+     .errors = {409}}};
 
 inline constexpr Endpoint<InvitationRequest, InvitationView> kInvite = {
     {.id = "invite",

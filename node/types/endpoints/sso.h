@@ -42,13 +42,13 @@ inline constexpr Endpoint<SsoLoginRequest, SsoLoginView> kSsoLogIn = {
      .errors = {401, 403, 409},
      .latency = Latency::kTransfer}};
 
-inline constexpr Endpoint<Empty, UserRemovalView> kRemoveUser = {
+inline constexpr Endpoint<KeyDeletion, UserRemovalView> kRemoveUser = {
     {.id = "removeUser",
      .method = kDelete,
      .path = "/auth/sso/users/{email}",
-     .summary = "Remove a person from all namespaces. The keys, trusts and SSH keys that she has "
-                "added are kept, and are listed in the response, also when it is repeated.",
+     .summary = "Remove a person from all namespaces. If she has set keys or trusts, this needs "
+                "with_added or keep_added. The response lists what stays, also her SSH keys.",
      .access = Access::kAdmin,
-     .errors = {403}}};
+     .errors = {403, 409}}};
 
 }  // namespace sf::endpoints

@@ -8,7 +8,7 @@ import time
 from support import disk_images
 from support.client import Client
 from support.cluster import ci, gate, slow, wait_for
-from support.sf_program import SfTest
+from support.sf_program import REFUSED, SfTest
 
 pytestmark = gate
 
@@ -29,7 +29,7 @@ class KeyHistory(SfTest):
         setter.call("POST", f"/auth/namespaces/{setter.namespace}/trust", {"external_namespace": other.namespace})
 
     def delete_key(self, name: str) -> dict:
-        return self.team.call("DELETE", f"/auth/namespaces/{self.team.namespace}/keys/{name}")
+        return self.team.call("DELETE", f"/auth/namespaces/{self.team.namespace}/keys/{name}", {"keep_added": True})
 
     def grants(self, reader: Client, name: str = "ann") -> list[str]:
         found = reader.call("GET", f"/auth/namespaces/{self.team.namespace}/key-history/{name}")
@@ -39,7 +39,54 @@ class KeyHistory(SfTest):
         keys = (reader or self.team).call("GET", f"/auth/namespaces/{self.team.namespace}/key-history")
         return next(key for key in keys if key["name"] == name)
 
-    def test_delete_key_names_what_she_has_left_behind(self) -> None:
+    def statuses(self, *clients: Client) -> list[int]:
+        return [self.admin.bare("POST", "/auth", {"namespace": one.namespace, "key": one.key}).status for one in clients]
+
+    @ci
+    def test_what_she_has_added_needs_a_decision_and_can_go_with_her(self) -> None:
+        hers = self.new_namespace()
+        added = self.add_key(self.ann, self.team, "added")
+        self.trust(added, hers)
+        by_trust, unrelated = self.add_key(hers, self.team, "by-trust"), self.add_key(self.team, self.team, "unrelated")
+        delete = ("namespace", "delete-key", self.team.namespace, "ann")
+        refusal = self.fails(REFUSED, *delete, "--yes", client=self.team)
+        for part in ("the key added of", "the key by-trust of", f"in {hers.namespace}", "--with-added", "--keep-added"):
+            self.assertIn(part, refusal)
+        route = f"/auth/namespaces/{self.team.namespace}"
+        self.assertEqual("has_added", self.team.request("DELETE", f"{route}/keys/ann").json["reason"])
+        self.team.refused(400, "DELETE", f"{route}/keys/ann", {"with_added": True, "keep_added": True})
+        plan = self.team.call("DELETE", f"{route}/keys/ann", {"with_added": True, "dry_run": True})
+        self.assertCountEqual(["added", "by-trust"], [key["name"] for key in plan["deleted_keys"]])
+        self.assertNotEqual(0, self.typed(*delete, keys="n\n", then="n\n", client=self.team)[0])
+        self.assertEqual([200] * 4, self.statuses(self.ann, added, by_trust, unrelated))
+
+        status, said = self.typed(*delete, keys="y\n", client=self.team)
+        self.assertEqual((0, 3), (status, said.count("Also deleted")), said)
+        self.assertEqual([401, 401, 401, 200], self.statuses(self.ann, added, by_trust, unrelated))
+        self.assertEqual(["system"], self.team.call("GET", route)["trust"]["full"])
+
+    @ci
+    def test_a_rotation_locks_nobody_out_whichever_key_sends_it(self) -> None:
+        first = self.ann
+        for number, (is_sent_by_new, flags) in enumerate(((True, ()), (False, ()), (True, ("--with-added",)))):
+            second = self.add_key(first, self.team, f"next{number}")
+            delete = ("namespace", "delete-key", self.team.namespace, f"next{number - 1}" if number else "ann")
+            self.assertIn("lock everybody out", self.fails(REFUSED, *delete, "--with-added", client=first))
+            self.sf(*delete, *flags, client=second if is_sent_by_new else first)
+            self.assertEqual([401, 200], self.statuses(first, second))
+            first = second
+
+    def test_no_key_that_she_adds_during_her_removal_outlives_it(self) -> None:
+        keys = f"/auth/namespaces/{self.team.namespace}/keys"
+        self.add_key(self.ann, self.team, "early")
+        with concurrent.futures.ThreadPoolExecutor(4) as threads:
+            adding = [threads.submit(self.ann.request, "POST", keys, {"key_name": f"late{n}", "key": f"secret {n}"})
+                      for n in range(12)]
+            adding[0].result()
+            self.team.call("DELETE", f"{keys}/ann", {"with_added": True})
+        self.assertEqual(["k"], self.team.call("GET", keys))
+
+    def test_keep_added_names_what_she_has_left_behind(self) -> None:
         friend, hers = self.new_namespace(), self.new_namespace()
         self.trust(friend, self.team)
         self.add_key(self.team, self.team, "deploy")
@@ -48,7 +95,7 @@ class KeyHistory(SfTest):
                 self.add_key(self.ann, friend, "abroad")]
         self.trust(self.ann, hers)
         kept.append(self.add_key(hers, self.team, "by-trust"))
-        done = self.run_sf("namespace", "delete-key", self.team.namespace, "ann", client=self.team)
+        done = self.run_sf("namespace", "delete-key", self.team.namespace, "ann", "--keep-added", client=self.team)
         self.assertEqual((0, ""), (done.returncode, done.stderr))
         commands = [f"delete-key {self.team.namespace} {name}" for name in ("added", "deploy", "by-trust")]
         commands += [f"delete-key {friend.namespace} abroad", f"remove-trust {self.team.namespace} {hers.namespace}"]

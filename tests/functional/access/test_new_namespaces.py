@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a new namespace gets by default: half of the cluster's disk space, and no nested virtualization."""
+"""What a new namespace gets by default: half of the cluster, and no nested virtualization."""
 
 import json
-import os
-import unittest
 import uuid
 
-from support.case import guest, user_data
-from support.cluster import gate
+from support.case import HALVED, guest, user_data
+from support.cluster import ci, gate
 from support.sf_program import SfTest
 
 pytestmark = gate
@@ -49,6 +47,18 @@ class DefaultQuota(SfTest):
             self.assertEqual("", self.refusal_of_a_third(self.tenant))
             self.assertNotIn("default_disk_quota", self.tenant.call("GET", f"{SPACES}/{self.name}"))
 
+    @ci
+    def test_it_covers_cpus_and_memory(self):
+        node, = (one["limit"] for one in self.admin.call("GET", "/nodes"))
+        for resource, half, unit in (("cpus", node["cpus"] // 2, "N"), ("memory", node["memory_mb"] // 2, "SIZE")):
+            self.assertEqual(half, self.tenant.call("GET", f"{SPACES}/{self.name}")[f"default_{resource}_quota"])
+            refused = self.request(self.tenant, "large", 1, dry_run=True, **{resource: half + 1})
+            self.assertEqual((507, "permanent"), (refused.status, refused.json["shortage"]), refused)
+            self.assertIn(f"sf namespace limit {self.name} --{resource} {unit}", refused.error)
+            self.sf("namespace", "limit", self.name, f"--{resource}", "none", client=self.admin)
+            self.assertNotIn("quota", self.request(self.tenant, "large", 1, dry_run=True,
+                                                   **{resource: half + 1}).json.get("error", ""))
+
     def test_children_share_it_unless_their_budget_limits_disks(self):
         self.admin.call("PUT", f"{SPACES}/{self.name}/budget", {"cpus": 8})
         children = []
@@ -83,7 +93,8 @@ class DefaultQuota(SfTest):
         self.addCleanup(self.admin.call, "DELETE", f"{SPACES}/{name}")
         for old in (name, "system"):
             view = self.admin.call("GET", f"{SPACES}/{old}")
-            self.assertEqual((None, True), (view.get("default_disk_quota"), view["nested_virtualization"]))
+            self.assertEqual([], [one for one in HALVED if f"default_{one}_quota" in view])
+            self.assertTrue(view["nested_virtualization"])
 
 
 class NestedVirtualization(SfTest):
@@ -110,8 +121,9 @@ class NestedVirtualization(SfTest):
             self.assertEqual(not hidden, self.admin.call("GET", f"{SPACES}/{name}")["nested_virtualization"])
             self.assertEqual([hidden and has_kvm] * 2, is_hidden())
 
-    @unittest.skipUnless(os.path.exists("/dev/kvm"), "an emulated guest always has the flag")
     def test_a_guest_sees_the_flag_of_its_cpu_only_with_the_grant(self):
+        if self.admin.call("GET", "/nodes")[0]["virt_type"] != "kvm":
+            self.skipTest("an emulated guest always has the flag")
         tenant = self.new_namespace()
         script = user_data("#!/bin/sh\necho NESTED=$(grep -cwE 'vmx|svm' /proc/cpuinfo)\n")
         image = self.offer("tiny", guest("tiny"))

@@ -114,8 +114,10 @@ class People(SfCommands, SsoTest):
 
         user = f"/auth/sso/users/{self.ann}"
         for path in (f"{own}/keys/{self.ann}", user):
-            assert_names(self.admin.call("DELETE", path), "field", "data", "agent", "group")
-        self.assertIn(f"sf instance remove-key {self.space}/agent", self.sf("sso", "remove-user", self.ann))
+            self.assertIn("the key derived", self.admin.refused(409, "DELETE", path))
+            assert_names(self.admin.call("DELETE", path, {"keep_added": True}), "field", "data", "agent", "group")
+        self.assertIn(f"sf instance remove-key {self.space}/agent",
+                      self.sf("sso", "remove-user", self.ann, "--keep-added"))
         for name in ("field", "agent"):
             self.admin.call("POST", f"/instances/{self.space}%2F{name}/remove-key", {"ssh_key": keys[name]})
         # No agent has removed the keys from these guests.

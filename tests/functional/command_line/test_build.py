@@ -2,7 +2,9 @@
 """Tests sf build with the tiny guest, of which only /boot is on the disk. The slow case runs the manual's commands with
 Debian."""
 import json
+import mmap
 import os
+import re
 import signal
 import subprocess
 
@@ -12,6 +14,7 @@ from support.client import DEADLINE
 from support.cluster import SF, core, gate, slow, wait_for
 from support.debian_case import DebianTest
 from support.run_case import FAILED, RunTest
+from support.sf_program import REFUSED
 
 pytestmark = gate
 BUILD = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "-e", "TOKEN", "sh", "install.sh")
@@ -168,3 +171,31 @@ sudo chmod +x /usr/local/bin/make; {identity} ~/.ssh/authorized_keys | sudo tee 
         self.assertEqual("masked\n", self.shell("""sf ssh job 'find /var/lib/systemd/timers -name "stamp-*" -mtime +0
             systemctl show -P LoadState apt-daily-upgrade.timer'""", home="runner"))
         self.assertRegex(self.shell(listing), r"(?m)^ci .* instance job +built from mine$")
+
+    def test_another_tenant_finds_no_earlier_password_or_key_and_the_commands_own_password_works(self):
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/budget", {"namespaces": 1})
+        name = f"{self.client.namespace}.pupil"
+        self.client.call("POST", "/auth/namespaces", {"namespace": name, "key_name": "k", "key": "a pupil's secret"})
+        self.clients.insert(0, self.node.client(name, "a pupil's secret"))
+        self.shell(f"""for who in ann bob kiosk; do ssh-keygen -qN '' -t ed25519 -f $who; done
+            sf instance create box {self.debian} --memory 768M --password -i ann.pub
+            sf ssh -i ann box cloud-init status --wait; sf instance add-key box bob.pub
+            sf instance execute box 'useradd -m carl; echo carl:his-own-secret | chpasswd'""")
+        hashes = self.shell("sf instance execute box 'grep -e ^debian: -e ^carl: /etc/shadow | cut -d: -f2'").split()
+        self.assertEqual(["$", "$"], [one[0] for one in hashes])
+        self.shell("sf instance stop box; sf image save golden box; sf instance delete box --yes")
+        self.shell("sf image share golden", status=REFUSED)
+        said = self.shell("""sf build golden golden --memory 768M -e KEY="$(cat kiosk.pub)" -- sh -c '
+            sudo useradd -m kiosk; echo kiosk:for-all | sudo chpasswd; echo "$KEY" >>~/.ssh/authorized_keys'
+            sf image share golden""")
+        self.assertCountEqual(["debian", "carl"], re.findall(r"locked the password of (\w+)", said))
+
+        pupil = f"export SHAKENFIST_NAMESPACE={name} SHAKENFIST_KEY=\"a pupil's secret\";"
+        self.shell(f"{pupil} sf image download golden got; qemu-img convert -O raw got raw", home="pupil")
+        keys = {who: (self.folder / f"owner/{who}.pub").read_text().split()[1] for who in ("ann", "bob", "kiosk")}
+        with (self.folder / "pupil/raw").open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as disk:
+            found = [text for text in (*hashes, *keys.values()) if disk.find(text.encode()) >= 0]
+        self.assertEqual([keys["kiosk"]], found)
+        log_in = "for who in kiosk:for-all carl:his-own-secret; do echo ${who#*:} | su ${who%:*} -c whoami; done; true"
+        said = self.shell(f"{pupil} sf run golden --memory 768M -- sh -c '{log_in}' 2>/dev/null", home="pupil")
+        self.assertEqual("kiosk\n", said)

@@ -332,6 +332,23 @@ class Backup(ThreeNodes):
             rows = f"SELECT * FROM {name} ORDER BY 1, 2"
             self.assertEqual(self.bed.sql(self.database, rows), self.bed.sql(other.database, rows))
 
+    def test_an_image_that_was_unshared_since_stays_private(self):
+        first, other = self.nodes[0], self.elsewhere()
+        shared = {}
+        for name in ("public", "withdrawn"):
+            upload = self.admin.call("POST", "/upload")["uuid"]
+            self.admin.request("POST", f"/upload/{upload}", name.encode(), {"Content-Type": "application/octet-stream"})
+            shared[name] = self.admin.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": upload, "shared": True})["uuid"]
+            self.addCleanup(self.admin.call, "DELETE", f"/artifacts/{shared[name]}")
+        name = self.write("/srv/shared.backup", rewritten(self.backup(), forget_heartbeats))
+        self.admin.call("POST", f"/artifacts/{shared['withdrawn']}/unshare")
+        first.stop()
+        self.addCleanup(self.wait_well)
+        self.addCleanup(first.start)
+        done = first.tool("restore", name, options={"SQL_URL": other.options["SQL_URL"]})
+        self.assertRegex(done.stdout, "the sharing of .*withdrawn, which ended after the backup", done.stderr)
+        self.assertEqual([[shared["public"]]], self.bed.sql(other.database, "SELECT uuid FROM artifacts WHERE shared"))
+
     @slow
     def test_only_a_newer_cache_of_the_same_cluster_leaves_keys_out(self):
         first, other = self.nodes[0], self.elsewhere()

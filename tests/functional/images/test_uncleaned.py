@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An image with the user data or the password of an instance cannot be shared until sf build has cleaned it."""
+"""An image with the user data, a password or SSH keys of an instance cannot be shared until sf build has cleaned it."""
 
 import json
 import shlex
+import subprocess
 
 from support.case import user_data
 from support.cluster import gate
@@ -10,7 +11,7 @@ from support.run_case import RunTest
 from support.sf_program import REFUSED
 
 SECRET = user_data("#!/bin/sh\ntrue the token\n")
-CAUSE = "was saved from an instance with user data or a password"
+CAUSE = "may still have the user data, passwords or SSH keys of the instance that it came from"
 
 
 class Uncleaned(RunTest):
@@ -99,6 +100,29 @@ class Uncleaned(RunTest):
         self.sf("image", "download", "homework", file, client=self.pupil)
         self.sf("image", "add", "gift", file, client=stranger)
         self.sf("image", "share", "gift", client=stranger)
+
+    @gate
+    def test_ssh_keys_count_once_the_guest_has_installed_them(self):
+        subprocess.run(["ssh-keygen", "-qN", "", "-t", "ed25519", "-f", self.here / "id"], check=True)
+        key = (self.here / "id.pub").read_text()
+        self.create("deaf", ssh_key=key)
+        self.save("blank", "deaf")
+        self.sf("image", "share", "blank")
+        for name, fields in (("given", {"ssh_key": key}), ("added", {})):
+            self.create(name, self.tiny, memory=128, side_channels=["sf-agent"], **fields)
+            self.sf("instance", "execute", name, "true")
+            if not fields:
+                self.sf("instance", "add-key", name, str(self.here / "id.pub"))
+            self.save(f"of-{name}", name)
+            self.assert_refused(f"of-{name}")
+
+    @gate
+    def test_a_build_of_0_8_0_counts_as_not_cleaned(self):
+        self.create("box", user_data=SECRET)
+        blob = self.save("raw", "box")
+        self.client.call("PUT", "/images/old", {"blob_uuid": blob,
+                                                "metadata": {"origin": "built from raw", "build": "0" * 64}})
+        self.assert_refused("old")
 
     @gate
     def test_the_command_of_the_refusal_makes_the_image_fit_for_sharing(self):

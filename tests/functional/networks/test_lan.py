@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from support import lan_frames, manual, remedies, stand_ins
+from support import lan_frames, remedies, stand_ins
 from support.cluster import gate, slow, wait_for
 from support.lan import LAN, MTU, REQUEST, ROUTER, LanNodes, address_of, tap_of
 from support.sf_program import REFUSED, SfCommands
@@ -135,24 +135,6 @@ class Lan(SfCommands, LanNodes):
             yield
         finally:
             self.on("h1", "ip link del br20; ip link del port20; ip netns del guest")
-
-    def test_the_manual_keeps_a_vlan_away_from_the_node(self) -> None:
-        def accepts_ping() -> bool:
-            count = "nstat -asz IcmpInEchos | awk '/Icmp/ { print $2 }'"
-            before, after = self.on("h1", f"""{count}
-                ip netns exec guest ping -c2 -i0.2 -W1 {address_of('h1')} >/dev/null || true; {count}""").split()
-            return before != after
-
-        self.enterContext(self.vlan())
-        filtered = self.on("h1", "sysctl -n net.ipv4.conf.all.rp_filter").strip()
-        self.addCleanup(self.on, "h1", f"sysctl -qw net.ipv4.conf.all.rp_filter={filtered}")
-        self.on("h1", """sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.br20.rp_filter=0
-            ip -n guest route add default dev eth0""")
-        wait_for(accepts_ping, 10, "the node accepts a ping without the rules")
-        rules, = re.findall(r"(?s)```text\n(.*?)```", manual.section("Keeping guests away from the nodes"))
-        self.on("h1", f"nft -f - <<'END'\n{rules}END")
-        self.addCleanup(self.on, "h1", "nft delete table inet guest_vlan")
-        self.assertFalse(accepts_ping())
 
     def test_a_network_node_without_bridge_and_route_is_named(self) -> None:
         self.give_role_to(self.nodes[2])

@@ -248,7 +248,7 @@ class Term(InBrowser, SfTest):
         browser.wait_text(f"This namespace is managed by {teacher.namespace}")
         self.look_on_both("term-account")
 
-    def test_the_question_before_a_key_is_deleted_names_what_it_has_set(self) -> None:
+    def test_the_deletion_of_a_key_asks_what_becomes_of_those_that_it_has_set(self) -> None:
         browser, team, friend = self.browser, self.new_namespace(), self.new_namespace()
         route = f"/auth/namespaces/{team.namespace}"
         self.admin.call("POST", f"{route}/keys", {"key_name": "ann", "key": "hers"})
@@ -262,9 +262,11 @@ class Term(InBrowser, SfTest):
         browser.wait("!!document.querySelector(\"[data-key=ann] [data-title='Last used'] time\")")
         self.look_on_both("keys")
         browser.click("Delete the key ann")
-        browser.wait_texts("dialog .notice strong", [f"the key spare of {team.namespace}",
-                                                     f"the trust of {team.namespace} in {friend.namespace}"])
-        self.look_on_both("delete-key")
         browser.click("Delete", "dialog button")
-        browser.wait_text("Deleted key ann")
-        self.assertIn("spare", team.call("GET", f"{route}/keys"))
+        browser.wait_texts("dialog p strong.line", [f"the key spare of {team.namespace}",
+                                                    f"the trust of {team.namespace} in {friend.namespace}"])
+        self.look_on_both("delete-key")
+        browser.click("Delete them, too", "dialog label")
+        browser.click("Continue", "dialog button")
+        browser.wait_text("Deleted key ann, and deleted the key spare")
+        self.assertEqual(["k"], team.call("GET", f"{route}/keys"))

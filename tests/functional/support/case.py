@@ -10,6 +10,8 @@ import uuid
 from support import disk_images
 from support.cluster import AGAINST, GUESTS, ROOT, cluster, wait_for
 
+HALVED = ("cpus", "memory", "disk", "addresses")  # A new namespace may use half of these.
+
 
 class NodeTest(unittest.TestCase):
     """Tests of one node. Their instances are in separate namespaces, which are emptied afterwards.
@@ -41,7 +43,7 @@ class NodeTest(unittest.TestCase):
         cls.admin.call("POST", "/auth/namespaces",
                        {"namespace": name, "key_name": "k", "key": "secret"})
         if not has_default_quota:
-            cls.admin.call("PUT", f"/auth/namespaces/{name}/limits", {"disk": None})
+            cls.admin.call("PUT", f"/auth/namespaces/{name}/limits", dict.fromkeys(HALVED))
         if AGAINST:  # The tests' image server probably has a private address.
             cls.admin.call("PUT", f"/auth/namespaces/{name}/reach", {"reach": None})
         cls.clients.append(cls.node.client(name, "secret"))

@@ -130,6 +130,7 @@ TEST_CASE("Config: only the database has no default", "[config]") {
   CHECK(config.virt_type == VirtTypeChoice::kAuto);
   CHECK((config.console_ports.first == 30000 && config.console_ports.last == 39999));
   CHECK(config.console_address == "127.0.0.1");
+  CHECK_FALSE(config.has_console_ports);
   CHECK(config.ram_overcommit_ratio == 0);
   CHECK(config.builds_in_flight == 6);
   CHECK(config.image_max_gib == 50);
