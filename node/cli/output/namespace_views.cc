@@ -87,7 +87,7 @@ std::string AmountsInWords(const Limits& amounts) {
   for (const auto& [resource, noun] : {std::pair("cpus", "CPUs"),
                                        {"memory", "of memory"},
                                        {"disk", "of disk"},
-                                       {"addresses", "floating addresses"}}) {
+                                       {"addresses", "floating addresses and gateways"}}) {
     if (amounts.contains(resource))
       words.push_back(fmt::format("{} {}", AmountInWords(amounts, resource), noun));
   }

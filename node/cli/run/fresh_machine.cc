@@ -201,11 +201,11 @@ Result<void> FreshMachine::AddKeysByAgent() {
   return {};
 }
 
-Result<JobEnd> FreshMachine::RunJob(int input) {
-  auto end = cli::RunJob(*ssh_, job_, input);
+Result<JobEnd> FreshMachine::RunJob(int input, const PrepareJob& prepare) {
+  auto end = cli::RunJob(*ssh_, job_, input, prepare);
   if (!end && end.error().code == Code::kUnauthorized && guest_.login.from_agent &&
       AddKeysByAgent()) {
-    end = cli::RunJob(*ssh_, job_, input);
+    end = cli::RunJob(*ssh_, job_, input, prepare);
   }
   if (end && end->status != 0 && !network_.empty()) TellRefusedNames(client_, network_);
   return end;

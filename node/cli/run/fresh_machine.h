@@ -25,13 +25,15 @@ class FreshMachine {
   /// Returns when the boot of the machine is complete.
   static Result<std::unique_ptr<FreshMachine>> Start(ApiClient& client, Job job);
 
-  Result<JobEnd> RunJob(int input);
+  Result<JobEnd> RunJob(int input, const PrepareJob& prepare = {});
 
   SshSession& ssh() { return *ssh_; }
   /// Ends the session, whose thread may still use the client for a login that was given up.
   void Disconnect() { ssh_.reset(); }
   const Guest& guest() const { return guest_; }
   const LeasedMachine& lease() const { return *lease_; }
+  /// Returns the public keys that the machine got for the job, one per line.
+  const std::string& keys() const { return keys_; }
 
  private:
   FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity);
@@ -46,7 +48,7 @@ class FreshMachine {
   ApiClient& client_;
   const Job job_;
   const SecretFile identity_;
-  std::string keys_;     ///< The machine got these public keys for the job, one per line.
+  std::string keys_;
   std::string network_;  ///< This is the machine's own network, which --reach needs.
   Guest guest_;
   std::optional<LeasedMachine> lease_;

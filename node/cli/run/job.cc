@@ -217,9 +217,9 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
   return job;
 }
 
-Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
+Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input, const PrepareJob& prepare) {
   ssh.ShareConnection(/*is_resumable=*/!UsesTerminal(input));
-  if (job.prepare != nullptr) TRY(job.prepare(ssh));
+  if (prepare) TRY(prepare(ssh));
   FileTree sent = TRY(CopyIn(ssh, job));
   SpareSession spare;
   Result<int> status = RunCommandOf(ssh, job, input, spare);

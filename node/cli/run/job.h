@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,8 +27,7 @@ struct Job {
   std::optional<std::chrono::seconds> wait = {};
   std::vector<std::filesystem::path> out = {};
   Variables variables = {};
-  bool digests_all = false;                        ///< JobEnd::sent has the digest of every file.
-  Result<void> (*prepare)(SshSession&) = nullptr;  ///< It runs before the files are copied in.
+  bool digests_all = false;  ///< JobEnd::sent has the digest of every file.
 };
 
 struct JobEnd {
@@ -43,8 +43,11 @@ std::vector<Parameter> JobParameters();
 /// and some digits.
 Result<Job> ReadJob(const Arguments& given, const std::string& prefix);
 
+/// Runs before the files are copied in.
+using PrepareJob = std::function<Result<void>(SshSession&)>;
+
 /// Copies the files in, runs the command, and copies the results out, also after a failure or a
 /// signal. The command reads `input`. After kUnauthorized nothing has happened.
-Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input);
+Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input, const PrepareJob& prepare);
 
 }  // namespace sf::cli

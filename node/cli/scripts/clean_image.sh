@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-# Arguments: HOME before
-#            HOME after BUILD_ID [scrub]
+# Arguments: HOME before KEYS
+#            HOME after KEYS BUILD_ID [scrub]
 # The first and the last step of sf build, as root. Together they remove the passwords and SSH keys that the guest had
-# before the build's command. The last one also removes the working directory, and everything that would give all instances
+# before the build's command, and KEYS, with which sf logs in.
+# The last one also removes the working directory, and everything that would give all instances
 # of the image the same identity. sf cannot log in again after it, so success is also reported on the console.
 set -e
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
-home=$1 step=$2 build_id=${3-} scrub=${4-}
-mark='(removed by sf build)'
+home=$1 step=$2 keys=$3 build_id=${4-} scrub=${5-}
 
 has_cloud_init() { command -v cloud-init >/dev/null && test -d /run/cloud-init; }
 
-# Runs the sed script $1 on each file with authorized keys.
-edit_keys() {
+# Lists the files with authorized keys.
+key_files() {
   patterns=".ssh/authorized_keys .ssh/authorized_keys2 /etc/dropbear/authorized_keys"
   patterns="$patterns $(sshd -T 2>/dev/null | sed -n 's/^authorizedkeysfile //p')"
   awk -F: -v patterns="$patterns" '{
@@ -20,14 +20,22 @@ edit_keys() {
       gsub("%h", $6, files[i]); gsub("%u", $1, files[i]); gsub("%U", $3, files[i])
       print (files[i] ~ /^\// ? "" : $6 "/") files[i]
     } }' /etc/passwd | sort -u | while IFS= read -r file; do
-    test ! -s "$file" || sed -i "$1" "$(readlink -f "$file")"
+    test ! -s "$file" || printf '%s\n' "$file"
   done
+}
+
+# Leaves only those lines of the file $1 that grep selects with the other arguments. The file keeps its owner.
+keep_lines() {
+  file=$1
+  shift
+  lines=$(grep "$@" "$file" || true)
+  if test -n "$lines"; then printf '%s\n' "$lines" >"$file"; else : >"$file"; fi
 }
 
 # QEMU discards only whole clusters, so the rest of a cluster would keep the blocks of deleted files.
 overwrite_free_space() {
   for reserve in /sys/fs/ext4/*/reserved_clusters; do test ! -w "$reserve" || echo 0 >"$reserve"; done
-  df -Pk / /var /home 2>/dev/null | awk '/^\/dev\// && !seen[$1]++ { print int($2 / 1024), $6 }' | while read -r megabytes top; do
+  df -Pk 2>/dev/null | awk '/^\/dev\// && !seen[$1]++ { print int($2 / 1024), $6 }' | while read -r megabytes top; do
     zeros=$top/.sf-build-zeros
     touch "$zeros" 2>/dev/null || continue
     chattr +C "$zeros" 2>/dev/null || true # btrfs would compress them.
@@ -41,8 +49,11 @@ overwrite_free_space() {
 }
 
 if test "$step" = before; then
-  # The build needs its own key until the end, so the keys only get a comment now.
-  edit_keys "/$mark/!s/.\$/& $mark/"
+  key_files | while IFS= read -r file; do
+    others=$(grep -vF -e "$keys" "$file" | grep -c '^[^#]*AAAA' || true)
+    test "$others" = 0 || echo "sf: removed the SSH keys in $file, unless the command adds them again"
+    keep_lines "$file" -F -e "$keys"
+  done
   # Without cloud-init, the built-in password may be the only way to log in. With "!", sshd might refuse the keys, too.
   if has_cloud_init && test -f /etc/shadow; then
     hash='[^:!*]\{13,\}'
@@ -53,7 +64,7 @@ if test "$step" = before; then
 fi
 
 rm -rf "$home/work"
-edit_keys "/$mark/d"
+key_files | while IFS= read -r file; do keep_lines "$file" -vF -e "$keys"; done
 
 # Only cloud-init is sure to make new host keys, so other images keep those of OpenSSH.
 if has_cloud_init; then

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,8 +44,19 @@ Result<void> RunCleanImage(SshSession& ssh, std::vector<std::string> arguments,
               ssh.user());
 }
 
-Result<void> PrepareCleaning(SshSession& ssh) {
-  return RunCleanImage(ssh, {"before"}, {.input = NoInput(), .output = STDERR_FILENO});
+/// Returns the keys with which sf logs in, one per line, without their types and comments.
+std::string KeysOfJob(const FreshMachine& machine) {
+  std::vector<std::string> keys;
+  std::istringstream words(machine.keys());
+  for (std::string word; words >> word;) {
+    if (word.starts_with("AAAA")) keys.push_back(word);
+  }
+  return fmt::to_string(fmt::join(keys, "\n"));
+}
+
+Result<void> PrepareCleaning(const FreshMachine& machine, SshSession& ssh) {
+  return RunCleanImage(ssh, {"before", KeysOfJob(machine)},
+                       {.input = NoInput(), .output = STDERR_FILENO});
 }
 
 /// Whether deleted files on its disk may have secrets. A vendor's image has none.
@@ -68,7 +80,9 @@ Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
     return has_reported ? Fail(Code::kConflict, "the script has ended") : Result<void>();
   };
   auto cleaned = RunCleanImage(
-      machine.ssh(), {"after", id, MayHaveSecrets(client, machine.guest().instance) ? "scrub" : ""},
+      machine.ssh(),
+      {"after", KeysOfJob(machine), id,
+       MayHaveSecrets(client, machine.guest().instance) ? "scrub" : ""},
       {.input = NoInput(), .output = STDERR_FILENO, .check_when_broken = check_console});
   return has_reported ? Result<void>() : cleaned;
 }
@@ -169,7 +183,6 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const std::string& name = Text(given, "result");
   Job job = TRY(ReadJob(given, "build"));
   job.digests_all = true;
-  job.prepare = &PrepareCleaning;
   BuildInput input;
   if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
     return Fail(Code::kInvalid,
@@ -195,7 +208,8 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const HeldInterruption held(job.keep ? "keeping the machine" : "deleting the machine");
   const auto machine = TRY(FreshMachine::Start(client, job));
   const int descriptor = TRY(input.Open());
-  const JobEnd end = TRY(machine->RunJob(descriptor));
+  const JobEnd end =
+      TRY(machine->RunJob(descriptor, std::bind_front(PrepareCleaning, std::cref(*machine))));
   TRY(HeldInterruption::Check());
   if (end.status != 0) {
     fmt::print(stderr, "sf: the command exited with status {}; image {} was not changed\n",

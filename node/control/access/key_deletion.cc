@@ -49,7 +49,11 @@ Result<void> SettleGrants(Context& context, const Caller& caller, const std::str
     return one.name_space == caller.name_space && one.key.name == caller.key_name;
   };
   KeyGrants added = deletion.kept;
+  const auto admits_caller = [&caller](const TrustHistory& one) {
+    return one.trusted == caller.name_space;
+  };
   std::erase_if(added.keys, is_callers);
+  std::erase_if(added.trusts, admits_caller);
   const std::string list = ListInWords(added);
   if (list.empty() || wanted.keep_added) return {};
 
@@ -70,7 +74,7 @@ Result<void> SettleGrants(Context& context, const Caller& caller, const std::str
   }
   TRY(DeleteAll(context, caller, added));
   std::erase_if(deletion.kept.keys, std::not_fn(is_callers));
-  deletion.kept.trusts.clear();
+  std::erase_if(deletion.kept.trusts, std::not_fn(admits_caller));
   deletion.deleted = std::move(added);
   return {};
 }
@@ -98,7 +102,8 @@ Result<DeletedKey> DeleteKey(Context& context, const Caller& caller, const Names
   return Delete(context, caller, name, wanted, [&](store::Store& store) -> Result<DeletedKey> {
     TRY(store.namespaces.Lock(space.name));
     TRY(store.grants.Lock());
-    KeyGrants grants = TRY(store.grants.FindGrantsOf(space.name, name, caller.Managed()));
+    KeyGrants grants = TRY(
+        store.grants.FindGrantsOf(space.name, name, caller.Managed(), caller.AsGrantor().nonce));
     TRY(store.namespaces.DeleteKey(space.name, name));
     return DeletedKey{.kept = std::move(grants), .namespaces = {space.name}};
   });
@@ -116,7 +121,7 @@ Result<DeletedKey> RemovePerson(Context& context, const Caller& caller, const st
     }
     if (!deletion.namespaces.empty())
       TRY(store.events.Add({Action::kPersonRemoved, kSystemNamespace, {{"email", email}}}));
-    deletion.kept = TRY(store.grants.FindGrantsOfPerson(email));
+    deletion.kept = TRY(store.grants.FindGrantsOfPerson(email, caller.AsGrantor().nonce));
     return deletion;
   });
 }

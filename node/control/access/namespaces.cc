@@ -107,7 +107,8 @@ Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespac
   store::NamespaceStore& namespaces = context.store.namespaces;
   bool ends_default = false;
   for (const char* const resource : kDefaultQuotaResources) {
-    if (!changes.contains(resource)) continue;
+    // A limit only hides the default, which may still hold for gateways: see store::kGateways.
+    if (!changes.contains(resource) || limits.contains(resource)) continue;
     TRY(namespaces.SetHasDefaultQuota(space.name, resource, false));
     ends_default = true;
   }

@@ -28,7 +28,11 @@ struct Quota {
   std::optional<std::int64_t> Lowest() const;
 };
 
-/// Has an entry for each of kDefaultQuotaResources.
+/// Each network with NAT takes a floating address for its gateway, which no limit for addresses
+/// counts. So their default holds for gateways until the number of networks has a limit, too.
+inline constexpr const char* kGateways = "gateways";
+
+/// Has an entry for each of kDefaultQuotaResources, and for kGateways.
 Result<std::map<std::string, Quota>> QuotasOf(Session& session, const NamespaceId& name);
 
 /// Returns the namespaces that share the default of `quota`. The last one is its `top`.

@@ -50,16 +50,20 @@ Result<std::string> FirstIdOf(Session& session, const std::string& nonce) {
 
 // A recursive query would be cut off at the server's limit of iterations, and a long chain of keys
 // could then hide its end.
-Result<Descendants> FindDescendants(Session& session, const std::vector<Row>& roots) {
+Result<Descendants> FindDescendants(Session& session, const std::vector<Row>& roots,
+                                    std::string spared) {
   constexpr std::size_t kBatch = 64;
   std::vector<Parameter> open;
   open.reserve(roots.size());
-  for (const Row& row : roots) open.emplace_back(row.Text(0));
+  for (const Row& row : roots) {
+    open.emplace_back(row.Text(0));
+    if (row.Text(0) == spared) spared.clear();
+  }
 
   const std::string marks = fmt::format("{}", fmt::join(std::string(kBatch, '?'), ","));
   const std::string sql = fmt::format(
-      "SELECT id, namespace FROM grants WHERE by_id IN ({0})"
-      " UNION ALL SELECT id, namespace FROM grants WHERE through_id IN ({0})",
+      "SELECT id, namespace, by_id FROM grants WHERE by_id IN ({0})"
+      " UNION ALL SELECT id, namespace, by_id FROM grants WHERE through_id IN ({0})",
       marks);
   Descendants found;
   for (std::size_t next = 0; next < open.size();) {
@@ -70,6 +74,7 @@ Result<Descendants> FindDescendants(Session& session, const std::vector<Row>& ro
       values.push_back(open[std::min(next + (i % kBatch), open.size() - 1)]);
     next = std::min(next + kBatch, open.size());
     for (const Row& row : TRY(session.QueryBound(sql, values))) {
+      if (!spared.empty() && row.Text(2) == spared) continue;
       if (found.ids.insert(row.Text(0)).second) open.emplace_back(row.Text(0));
       found.namespaces.emplace(row.Text(1));
     }
@@ -143,7 +148,8 @@ Result<std::vector<KeyHistory>> GrantStore::ListKeys(const NamespaceId& name) co
 }
 
 Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::string& key,
-                                           const NamespaceScope& among) const {
+                                           const NamespaceScope& among,
+                                           const std::string& spared) const {
   return database_.OnOneConnection<KeyGrants>([&](Session& session) -> Result<KeyGrants> {
     KeyGrants grants;
     std::string nonce;
@@ -156,12 +162,17 @@ Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::s
     }
     if (nonce.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
     const std::string first = TRY(FirstIdOf(session, nonce));
-    // A person may have been in this namespace before. A key of the same name was another key.
-    const auto secrets = TRY(session.Query(
-        "SELECT id FROM grants WHERE first_id = ? UNION SELECT by_id FROM grants WHERE by_id = ?"
-        " UNION SELECT by_id FROM grants WHERE ? AND by_namespace = ? AND by_key = ?",
-        first, first, IsPerson(key), name, key));
-    Descendants found = TRY(FindDescendants(session, secrets));
+    const auto search = [&](bool with_earlier_keys) -> Result<Descendants> {
+      const auto secrets = TRY(session.Query(
+          "SELECT id FROM grants WHERE first_id = ? UNION SELECT by_id FROM grants WHERE by_id = ?"
+          " UNION SELECT by_id FROM grants WHERE ? AND by_namespace = ? AND by_key = ?",
+          first, first, with_earlier_keys, name, key));
+      return FindDescendants(session, secrets, spared);
+    };
+    // An earlier key of this name had the same holder if it is a person's, or has led to this one.
+    Descendants found = TRY(search(/*with_earlier_keys=*/true));
+    if (!IsPerson(key) && !found.ids.contains(first))
+      found = TRY(search(/*with_earlier_keys=*/false));
     found.ids.erase(nonce);  // It may have replaced its own secret.
     for (const NamespaceId& space : found.namespaces) {
       if (among.Contains(space)) TRY(AddLiveGrants(session, space, found.ids, grants));
@@ -170,11 +181,12 @@ Result<KeyGrants> GrantStore::FindGrantsOf(const NamespaceId& name, const std::s
   });
 }
 
-Result<KeyGrants> GrantStore::FindGrantsOfPerson(const std::string& email) const {
+Result<KeyGrants> GrantStore::FindGrantsOfPerson(const std::string& email,
+                                                 const std::string& spared) const {
   return database_.OnOneConnection<KeyGrants>([&](Session& session) -> Result<KeyGrants> {
     const auto hers =
         TRY(session.Query("SELECT DISTINCT by_id FROM grants WHERE by_key = ?", email));
-    const Descendants found = TRY(FindDescendants(session, hers));
+    const Descendants found = TRY(FindDescendants(session, hers, spared));
     KeyGrants grants;
     for (const NamespaceId& space : found.namespaces)
       TRY(AddLiveGrants(session, space, found.ids, grants));

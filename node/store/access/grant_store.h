@@ -42,12 +42,13 @@ class GrantStore {
   Result<std::vector<KeyHistory>> ListKeys(const NamespaceId& name) const;  ///< by name
 
   /// Returns what `key` has set with any of its secrets, in the namespaces `among`. It
-  /// follows deleted keys, and other namespaces. kNotFound.
+  /// follows deleted keys, and other namespaces. It leaves out what another key with the nonce
+  /// `spared` has set. kNotFound.
   Result<KeyGrants> FindGrantsOf(const NamespaceId& name, const std::string& key,
-                                 const NamespaceScope& among) const;
+                                 const NamespaceScope& among, const std::string& spared = "") const;
 
   /// Returns what any key with the name `email` has set, also one that is deleted.
-  Result<KeyGrants> FindGrantsOfPerson(const std::string& email) const;
+  Result<KeyGrants> FindGrantsOfPerson(const std::string& email, const std::string& spared) const;
 
   /// Records a use at `time`, unless the last one is recent. Returns the time that is stored.
   Result<std::int64_t> RecordUse(const NamespaceId& name, const std::string& nonce,

@@ -20,7 +20,6 @@ namespace sf::store {
 namespace {
 
 constexpr std::int64_t kMostFailed = 10;
-constexpr const char* kGateways = "gateways";
 constexpr std::string_view kInstances =
     "instances i FORCE INDEX (by_owner) WHERE i.namespace = ? AND ";
 
@@ -122,11 +121,11 @@ Result<Limits> SumUp(Session& session, const std::vector<NamespaceId>& owners,
   };
   const bool reads_instances =
       std::ranges::any_of(std::array{"cpus", "memory", "disk", "instances", "devices"}, is_wanted);
-  const std::string sql =
-      fmt::format("SELECT {}, {}, {}, {}, {},{}", sum("addresses", addresses),
-                  sum("networks", networks("NOT for_jobs")), sum(kFailedInstances, failed),
-                  sum("disk", files), sum(kGateways, networks("floating_gateway <> ''")),
-                  reads_instances ? of_instances : " 0, 0, 0, 0, 0, 0, 0, 0, 0");
+  const std::string sql = fmt::format(
+      "SELECT {}, {}, {}, {}, {},{}", sum("addresses", addresses),
+      sum("networks", networks("NOT for_jobs")), sum(kFailedInstances, failed), sum("disk", files),
+      sum(kGateways, networks("floating_gateway <> '' AND NOT for_jobs")),
+      reads_instances ? of_instances : " 0, 0, 0, 0, 0, 0, 0, 0, 0");
   const auto marks = static_cast<std::size_t>(std::ranges::count(sql, '?'));
   std::vector<Parameter> values;
   while (values.size() < marks) values.append_range(names);
@@ -163,23 +162,63 @@ std::unexpected<Error> Exceeded(const NamespaceId& name, std::string_view resour
 }
 
 std::string ExplainDefault(std::string_view resource, const Quota& quota) {
-  const std::string_view supply = resource == "cpus"   ? "CPUs"
-                                  : resource == "disk" ? "disk space"
-                                  : resource == "addresses"
-                                      ? "floating addresses, and each network with NAT takes one"
-                                      : resource;
+  static const std::map<std::string_view, std::pair<const char*, const char*>> kWords = {
+      {"cpus", {"CPUs", "--cpus N"}},
+      {"memory", {"memory", "--memory SIZE"}},
+      {"disk", {"disk space", "--disk SIZE"}},
+      {"addresses", {"floating addresses, and each network with NAT takes one", "--addresses N"}},
+      {kGateways,
+       {"floating addresses, and each network with NAT takes one", "--addresses N --networks N"}}};
+  const auto [supply, flags] = kWords.at(resource);
   return fmt::format(
       "; by default, {0}{1} may use half of the cluster's {2}; an administrator can "
-      "change that with: sf namespace limit {0} --{3} {4}",
-      quota.top, quota.includes_children ? " and its children" : "", supply, resource,
-      UnitOf(resource).empty() ? "N" : "SIZE");
+      "change that with: sf namespace limit {0} {3}",
+      quota.top, quota.includes_children ? " and its children" : "", supply, flags);
+}
+
+Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, const Limits& more,
+                               std::int64_t file_bytes) {
+  const auto is_requested = [&more](const char* resource) { return more.contains(resource); };
+  if (std::ranges::none_of(kDefaultQuotaResources, is_requested) && !is_requested(kGateways))
+    return {};
+  auto quotas = TRY(QuotasOf(session, name));
+  std::erase_if(quotas, [&more](const auto& one) {
+    return !one.second.by_default || !more.contains(one.first);
+  });
+  // A request that can never fit must name that resource, or its client would wait.
+  const auto never_fits = [&more](const auto& one) {
+    return more.at(one.first) > one.second.by_default;
+  };
+  if (std::ranges::any_of(quotas, never_fits)) std::erase_if(quotas, std::not_fn(never_fits));
+
+  const auto is_wanted = [&quotas](const std::string& resource) {
+    const bool is_of_pool = resource == "addresses" || resource == kGateways;
+    return is_of_pool ? quotas.contains("addresses") || quotas.contains(kGateways)
+                      : quotas.contains(resource);
+  };
+  std::map<bool, Limits> sums;  // with and without the children
+  for (const auto& [resource, quota] : quotas) {
+    if (!sums.contains(quota.includes_children)) {
+      if (quota.top != name) TRY(LockRow(session, kNamespaceRows, quota.top));
+      Limits sum = TRY(SumUp(session, TRY(SharersOf(session, quota)), is_wanted, file_bytes));
+      sum["addresses"] += sum[kGateways];
+      sum[kGateways] = sum["addresses"];
+      sums[quota.includes_children] = std::move(sum);
+    }
+    const std::int64_t used = sums[quota.includes_children][resource];
+    const std::int64_t most = quota.by_default.value_or(0);
+    if (used + more.at(resource) > most)
+      return Exceeded(name, resource, used, most, more.at(resource),
+                      ExplainDefault(resource, quota));
+  }
+  return {};
 }
 
 }  // namespace
 
 std::string_view NounOf(std::string_view resource) {
   if (resource == "cpus") return "CPU";
-  if (resource == "addresses") return "floating address";
+  if (resource == "addresses" || resource == kGateways) return "floating address";
   return resource.ends_with('s') ? resource.substr(0, resource.size() - 1) : resource;
 }
 
@@ -252,40 +291,6 @@ std::string FindExcess(const Limits& limits, const Limits& needs) {
     if (limit != limits.end() && amount > limit->second) return resource;
   }
   return "";
-}
-
-Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, const Limits& more,
-                               std::int64_t file_bytes) {
-  const auto is_requested = [&more](const char* resource) { return more.contains(resource); };
-  if (std::ranges::none_of(kDefaultQuotaResources, is_requested)) return {};
-  auto quotas = TRY(QuotasOf(session, name));
-  std::erase_if(quotas, [&more](const auto& one) {
-    return !one.second.by_default || !more.contains(one.first);
-  });
-  // A request that can never fit must name that resource, or its client would wait.
-  const auto never_fits = [&more](const auto& one) {
-    return more.at(one.first) > one.second.by_default;
-  };
-  if (std::ranges::any_of(quotas, never_fits)) std::erase_if(quotas, std::not_fn(never_fits));
-
-  const auto is_wanted = [&quotas](std::string_view resource) {
-    return quotas.contains(std::string(resource == kGateways ? "addresses" : resource));
-  };
-  std::map<bool, Limits> sums;  // with and without the children
-  for (const auto& [resource, quota] : quotas) {
-    if (!sums.contains(quota.includes_children)) {
-      if (quota.top != name) TRY(LockRow(session, kNamespaceRows, quota.top));
-      Limits sum = TRY(SumUp(session, TRY(SharersOf(session, quota)), is_wanted, file_bytes));
-      sum["addresses"] += sum[kGateways];
-      sums[quota.includes_children] = std::move(sum);
-    }
-    const std::int64_t used = sums[quota.includes_children][resource];
-    const std::int64_t most = quota.by_default.value_or(0);
-    if (used + more.at(resource) > most)
-      return Exceeded(name, resource, used, most, more.at(resource),
-                      ExplainDefault(resource, quota));
-  }
-  return {};
 }
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,

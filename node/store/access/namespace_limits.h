@@ -49,10 +49,6 @@ std::string FindExcess(const Limits& limits, const Limits& needs);
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more, std::int64_t file_bytes = 0);
 
-/// Checks only the default quota. Its floating addresses include the gateways of networks.
-Result<void> CheckDefaultQuota(Session& session, const NamespaceId& name, const Limits& more,
-                               std::int64_t file_bytes = 0);
-
 /// Whether the file counts against the namespace's quota. This reads only the uses of that file.
 Result<bool> CountsForQuota(Session& session, const NamespaceId& name, const BlobId& blob);
 

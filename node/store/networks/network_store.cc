@@ -11,6 +11,7 @@
 
 #include <fmt/ranges.h>
 #include "node/model/namespace.h"
+#include "node/store/access/default_quota.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/metadata.h"
 #include "node/store/networks/lan_rules.h"
@@ -242,12 +243,12 @@ Result<Network> NetworkStore::Create(const Network& wanted, NetworkOrigin origin
     if (made.netblock == Netblock()) made.netblock = TRY(PickNetblock(session, made));
     TRY(CheckNotFloating(session, made.netblock));
     if (origin != NetworkOrigin::kJobs) {
-      TRY(CheckLimits(session, made.name_space, limits,
-                      {{"networks", origin == NetworkOrigin::kReplacement ? 0 : 1}}));
+      const int count = origin == NetworkOrigin::kReplacement ? 0 : 1;
+      Limits more{{"networks", count}};
+      if (made.provide_nat) more[kGateways] = count;
+      TRY(CheckLimits(session, made.name_space, limits, more));
     }
     if (made.provide_nat) {
-      if (origin != NetworkOrigin::kReplacement)
-        TRY(CheckDefaultQuota(session, made.name_space, {{"addresses", 1}}));
       made.floating_gateway = TRY(TakeFloatingAddress(session, made.uuid.value));
     }
     Result<void> inserted;

@@ -76,6 +76,25 @@ class KeyHistory(SfTest):
             self.assertEqual([401, 200], self.statuses(first, second))
             first = second
 
+    @ci
+    def test_the_callers_own_access_and_what_it_has_added_stay(self) -> None:
+        alice, ops = self.add_key(self.ann, self.team, "alice"), self.new_namespace()
+        self.add_key(self.ann, self.team, "deploy")
+        kept = [alice, self.add_key(alice, self.team, "deploy"), self.add_key(alice, self.team, "alice-ci")]
+        keys = f"/auth/namespaces/{self.team.namespace}/keys"
+        self.assertEqual([], alice.call("DELETE", f"{keys}/ann")["deleted_keys"])
+        self.assertEqual([200] * 3, self.statuses(*kept))
+        self.trust(alice, ops)
+        ops.call("DELETE", f"{keys}/alice", {"with_added": True})
+        self.assertEqual(["k"], ops.call("GET", keys))
+
+    def test_a_key_cannot_hide_what_it_has_added_by_coming_back(self) -> None:
+        spare = self.add_key(self.ann, self.team, "spare")
+        keys = f"/auth/namespaces/{self.team.namespace}/keys"
+        self.ann.call("DELETE", f"{keys}/ann")
+        self.add_key(spare, self.team, "ann")
+        self.assertIn("the key spare", self.team.refused(409, "DELETE", f"{keys}/ann"))
+
     def test_no_key_that_she_adds_during_her_removal_outlives_it(self) -> None:
         keys = f"/auth/namespaces/{self.team.namespace}/keys"
         self.add_key(self.ann, self.team, "early")

@@ -7,6 +7,7 @@ import uuid
 from support.case import HALVED, guest, user_data
 from support.cluster import ci, gate
 from support.sf_program import SfTest
+from support.three_nodes import ThreeNodes
 
 pytestmark = gate
 SPACES = "/auth/namespaces"
@@ -95,6 +96,34 @@ class DefaultQuota(SfTest):
             view = self.admin.call("GET", f"{SPACES}/{old}")
             self.assertEqual([], [one for one in HALVED if f"default_{one}_quota" in view])
             self.assertTrue(view["nested_virtualization"])
+
+
+class DefaultAddresses(ThreeNodes):
+    """The pool has 13 addresses."""
+
+    prefix, port, hosts = "halfpool", 19870, ("h1",)
+    options = {"FLOATING_NETWORK": "192.168.93.0/28"}
+
+    def count_networks_with_nat(self, client, space):
+        for count in range(13):
+            answer = client.request("POST", "/networks", {"name": f"n{count}", "netblock": "10.0.0.0/24"})
+            if answer.status != 200:
+                self.assertIn(f"sf namespace limit {space} --addresses N --networks N", answer.error)
+                return count
+        return 13
+
+    def test_gateways_count_also_after_a_replacement_and_beside_a_limit_for_addresses(self):
+        self.make_team()
+        plain = {"netblock": "10.0.0.0/24", "provide_nat": False}
+        for name in "abc":
+            self.here.call("POST", "/networks", {"name": name, **plain})
+        self.admin.call("PUT", f"{SPACES}/team/limits", {"addresses": 2})
+        self.assertEqual(6, self.count_networks_with_nat(self.here, "team"))
+        statuses = [self.here.request("PUT", f"/networks/{name}", {"name": name, **plain, "provide_nat": True,
+                                                                  "replace": True}).status for name in "abc"]
+        self.assertEqual([507, 507], statuses[1:])
+        self.admin.call("PUT", f"{SPACES}/team/limits", {"networks": 20})
+        self.here.call("POST", "/networks", {"name": "more", "netblock": "10.0.0.0/24"})
 
 
 class NestedVirtualization(SfTest):

@@ -180,15 +180,18 @@ sudo chmod +x /usr/local/bin/make; {identity} ~/.ssh/authorized_keys | sudo tee 
         self.shell(f"""for who in ann bob kiosk; do ssh-keygen -qN '' -t ed25519 -f $who; done
             sf instance create box {self.debian} --memory 768M --password -i ann.pub
             sf ssh -i ann box cloud-init status --wait; sf instance add-key box bob.pub
+            sf instance add-key box kiosk.pub
             sf instance execute box 'useradd -m carl; echo carl:his-own-secret | chpasswd'""")
         hashes = self.shell("sf instance execute box 'grep -e ^debian: -e ^carl: /etc/shadow | cut -d: -f2'").split()
         self.assertEqual(["$", "$"], [one[0] for one in hashes])
         self.shell("sf instance stop box; sf image save golden box; sf instance delete box --yes")
         self.shell("sf image share golden", status=REFUSED)
         said = self.shell("""sf build golden golden --memory 768M -e KEY="$(cat kiosk.pub)" -- sh -c '
-            sudo useradd -m kiosk; echo kiosk:for-all | sudo chpasswd; echo "$KEY" >>~/.ssh/authorized_keys'
+            sudo useradd -m kiosk; echo kiosk:for-all | sudo chpasswd; grep -qF "$KEY" ~/.ssh/authorized_keys ||
+                echo "$KEY" >>~/.ssh/authorized_keys'
             sf image share golden""")
-        self.assertCountEqual(["debian", "carl"], re.findall(r"locked the password of (\w+)", said))
+        # cloud-init has locked that of its own user already, and has kept the hash.
+        self.assertEqual(["carl"], re.findall(r"locked the password of (\w+)", said))
 
         pupil = f"export SHAKENFIST_NAMESPACE={name} SHAKENFIST_KEY=\"a pupil's secret\";"
         self.shell(f"{pupil} sf image download golden got; qemu-img convert -O raw got raw", home="pupil")
