@@ -117,8 +117,8 @@ sf_precompile(sf_headers)
 # A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 8 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
 set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc
-  node/api/openapi/schemas.cc node/base/release.cc node/base/test_point.cc node/http/local_server.cc
-  node/options/command_line.cc node/store/schema.cc)
+  node/api/openapi/schemas.cc node/base/release.cc node/base/test_point.cc node/base/worker_pool.cc
+  node/http/local_server.cc node/options/command_line.cc node/store/schema.cc)
 function(sf_batches result name size)
   set(alone "")
   set(batch "")

@@ -111,6 +111,24 @@ sf_add_cases(sim sim)
 add_test(NAME sim_seeds COMMAND sim_seeds --short)
 set_tests_properties(sim_seeds PROPERTIES LABELS sim)
 
+# Three nodes in one process: see world/README.md. Its files define functions of the product again, and the linker takes the
+# first definition. That works for callers in other batches, which is why SF_STANDS_ALONE has worker_pool.cc.
+file(GLOB SF_WORLD_SOURCES CONFIGURE_DEPENDS world/*.cc)
+set(SF_WORLD_TESTS world/runs.cc world/world_test.cc host/private_mariadb.cc)
+list(FILTER SF_WORLD_SOURCES EXCLUDE REGEX "/(runs|world_test)\\.cc$")
+sf_batches(SF_WORLD_SOURCES world ALL ${SF_WORLD_SOURCES})
+sf_batches(SF_WORLD_TESTS world_tests ALL ${SF_WORLD_TESTS})
+add_executable(world_tests EXCLUDE_FROM_ALL ${SF_WORLD_SOURCES} ${SF_WORLD_TESTS})
+target_link_libraries(world_tests PRIVATE sf_test_main sf_commands sf_command_line sf_sodium)
+target_link_options(world_tests PRIVATE LINKER:--allow-multiple-definition)
+set(load_templates _ZN2sf9Templates4LoadERKNSt10filesystem7__cxx114pathE)
+target_compile_definitions(world_tests PRIVATE SF_LOAD_TEMPLATES="${load_templates}")
+foreach(function adjtimex clock_gettime crypto_pwhash_str nanosleep pthread_cond_clockwait pthread_cond_timedwait time
+    ${load_templates})
+  target_link_options(world_tests PRIVATE LINKER:--wrap=${function})
+endforeach()
+sf_use_precompiled(world_tests sf_test_headers)
+
 # These stages change the machine that they run on, so only tests/run starts them, on test hosts that it makes.
 foreach(stage host functional package)
   add_test(NAME ${stage} COMMAND ${CMAKE_COMMAND} -E echo "needs a test host: run sudo tests/run --only ${stage}")

@@ -59,4 +59,6 @@ int TestSpeedup() {
   return factor == nullptr ? 1 : std::stoi(factor);
 }
 
+std::optional<double> TestTime() { return std::nullopt; }
+
 }  // namespace sf

@@ -11,4 +11,6 @@ bool TestDropsHint() { return false; }
 
 int TestSpeedup() { return 1; }
 
+std::optional<double> TestTime() { return std::nullopt; }
+
 }  // namespace sf

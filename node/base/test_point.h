@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 namespace sf {
@@ -18,5 +19,9 @@ bool TestDropsHint();
 
 /// Returns the factor by which a test shortens waits of minutes. It is always 1 in sf-node.
 int TestSpeedup();
+
+/// Returns the time that a test gives the database, in seconds since the epoch. It is always unset
+/// in sf-node.
+std::optional<double> TestTime();
 
 }  // namespace sf

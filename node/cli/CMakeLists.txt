@@ -128,9 +128,13 @@ sf_library(sf_cli
   ${scripts})
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 
-add_executable(sf command_line.cc main.cc stamp.cc)
+# tests/world runs sf's commands, too.
+add_library(sf_command_line OBJECT command_line.cc)
+target_link_libraries(sf_command_line PUBLIC sf_cli sf_help PRIVATE CLI11::CLI11)
+
+add_executable(sf main.cc stamp.cc)
 set_source_files_properties(stamp.cc PROPERTIES COMPILE_DEFINITIONS SF_BUILT_ON="${SF_BUILT_ON}")
-target_link_libraries(sf PRIVATE sf_cli sf_help CLI11::CLI11)
+target_link_libraries(sf PRIVATE sf_command_line)
 if(SF_ONE_FILE)
   set_target_properties(sf PROPERTIES SF_LINKS_IN ON)
   target_link_options(sf PRIVATE -static-libstdc++ -static-libgcc)

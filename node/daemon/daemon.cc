@@ -263,9 +263,7 @@ Result<void> Daemon::Run() {
             core_.config.api_port, core_.config.gossip_port,
             core_.accelerator->type() == compute::VirtType::kKvm ? "kvm" : "qemu");
   sd_notify(0, "READY=1");
-  core_.rows.OnChange([this] { core_.loop.Post([this] { WakeJobs(); }); });
-  core_.rows.Invalidate();  // No hint could reach this node before it had joined.
-  WakeJobs();
+  FollowChanges();
   networks_.services.Wake();
   core_.loop.Run();
 
@@ -281,6 +279,21 @@ Result<void> Daemon::Run() {
   core_.workers.Stop();
   // The workers may have dropped the job of Stop(), or run another heartbeat after it.
   if (stopping_) networks_.voice.OnStop();
+  SaveOnStop();
+  if (fatal_) return std::unexpected(EndWith(*fatal_));
+  if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
+    log::Warn("the database could not be told that this node stops error={}", done.error().message);
+  }
+  return {};
+}
+
+void Daemon::FollowChanges() {
+  core_.rows.OnChange([this] { core_.loop.Post([this] { WakeJobs(); }); });
+  core_.rows.Invalidate();  // No hint could reach this node before it had joined.
+  WakeJobs();
+}
+
+void Daemon::SaveOnStop() {
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
   if (const auto rows = core_.rows.Fresh()) {
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
@@ -289,11 +302,6 @@ Result<void> Daemon::Run() {
                   front_.api.context.auth.logins().Save(core_.store->events, when_all_are_due));
   }
   log::IfFailed("saving the rows", SaveRows());
-  if (fatal_) return std::unexpected(EndWith(*fatal_));
-  if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
-    log::Warn("the database could not be told that this node stops error={}", done.error().message);
-  }
-  return {};
 }
 
 // The rows of an empty or a foreign database must not replace the last ones of this cluster, which
@@ -333,7 +341,7 @@ void Daemon::LeaveCluster(Ending ending) {
 void Daemon::WakeJobs() {
   jobs_.OnRowsChanged();
   networks_.meshes.FollowRows();
-  if (core_.cluster->role().Serving()) networks_.services.FollowRows();
+  if (serving_term_ != 0) networks_.services.FollowRows();
   const auto before = std::exchange(seen_rows_, core_.rows.Last());
   if (store::IsUrgentChange(*before, *seen_rows_, core_.self)) saving_job_->Begin();
 }

@@ -16,6 +16,10 @@
 
 namespace sf {
 
+namespace world {
+class Host;
+}
+
 /// The daemon creates all parts in the order of their dependencies, connects them, and stops them
 /// in reverse. It has four kinds of thread: the loop (the caller of Run()), the HTTP threads, the
 /// workers, and one for the agents in guests (Agents).
@@ -31,6 +35,8 @@ class Daemon {
   Result<void> Run();
 
  private:
+  friend class world::Host;  // tests/world starts the jobs itself, instead of calling Run().
+
   explicit Daemon(Ground ground) : core_(std::move(ground)) {}
 
   static constexpr std::chrono::seconds kMaintenancePeriod{60};
@@ -46,6 +52,8 @@ class Daemon {
   /// Returns the error with which the daemon ends. If this node was deleted, it first stops the
   /// guests and sets their disks aside. No worker may run.
   Error EndWith(Error error);
+  void FollowChanges();
+  void SaveOnStop();
   void Schedule();
   void AddJobs();
   void AddKeepers();

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "node/base/file.h"
+#include "node/base/test_point.h"
 
 namespace sf::store {
 namespace {
@@ -132,6 +133,11 @@ template <class T>
 Result<T> Session::Connection::Guarded(Durations& took, const std::function<T()>& body) {
   const Stopwatch watch(took);
   try {
+    if (const auto time = TestTime();
+        connection_ && std::exchange(test_time_, time) != time && time) {
+      const std::unique_ptr<sql::Statement> plain(connection_->createStatement());
+      plain->execute(fmt::format("SET timestamp = {:.6f}", *time));
+    }
     T answer = body();
     last_answer_ = Clock::now();
     return answer;
@@ -165,6 +171,7 @@ Session::Connection::~Connection() = default;
 
 void Session::Connection::Close() {
   prepared_.clear();
+  test_time_.reset();
   connection_.reset();
 }
 
@@ -377,6 +384,7 @@ Result<void> Session::Connection::Begin() {
 }
 
 Result<void> Session::Connection::Commit() {
+  TestPoint("database", "commit");
   in_transaction_ = false;
   may_have_committed = true;
   const Result<void> done = Script("COMMIT");

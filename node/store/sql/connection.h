@@ -115,6 +115,7 @@ class Session::Connection {
   DatabaseOptions::Host host_;
   DatabaseOptions options_;
   bool in_transaction_ = false;
+  std::optional<double> test_time_;  ///< The server has this one: see TestTime().
   std::chrono::steady_clock::time_point last_answer_;
   std::unique_ptr<sql::Connection> connection_;
   std::list<Prepared> prepared_;  // Most recently used first.
