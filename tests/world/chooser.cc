@@ -7,16 +7,18 @@
 
 namespace sf::world {
 
-Chooser::Chooser(std::uint64_t seed, bool meets_known_faults) : random_(seed) {
+Chooser::Chooser(std::uint64_t seed, bool meets_known_faults)
+    : random_(seed), meets_known_faults_(meets_known_faults) {
   using enum Kind;
   kinds_ = {kCreate, kTime};
   for (const Kind kind :
        {kPower, kResize, kRename, kAddDisk, kMove, kRebuild, kSnapshot, kUndo, kDelete, kPurge,
         kPorts, kDrain, kCrash, kPowerLoss, kFailedStart, kFullDisk, kBackup, kOneAction}) {
     const bool is_central = kind == kMove || kind == kPowerLoss || kind == kBackup;
-    const bool has_two_steps = kind == kSnapshot || kind == kPorts || kind == kBackup;
+    const bool needs_more_steps =
+        kind == kSnapshot || kind == kPorts || kind == kBackup || kind == kMove;
     if (OneIn(is_central ? 2 : 3))
-      kinds_.insert(kinds_.end(), 1 + Below(2) + (has_two_steps ? 1 : 0), kind);
+      kinds_.insert(kinds_.end(), 1 + Below(2) + (needs_more_steps ? 1 : 0), kind);
   }
   if (!meets_known_faults) AvoidKnownFaults();
   tenants_ = OneIn(2) ? std::vector<std::string>{"ann"} : std::vector<std::string>{"ann", "bob"};
@@ -40,7 +42,7 @@ std::string Chooser::Next(World& world) {
     has_news_ = false;
     return "all nodes work";
   }
-  std::string step = OneIn(2) ? AfterPowerLoss(world) : "";
+  std::string step = OneIn(3) ? "" : AfterPowerLoss(world);
   constexpr int kMaxDraws = 20;
   for (int draws = 0; step.empty() && draws < kMaxDraws; ++draws)
     step = Step(world, world.promises().rows().empty() && OneIn(2) ? Kind::kCreate : Pick(kinds_));
@@ -156,9 +158,12 @@ std::string Chooser::AfterPowerLoss(World& world) {
   for (const Host& host : world.hosts()) {
     if (!host.has_power()) lost.push_back(host.name().value);
   }
+  if (lost.empty()) has_waited_for_node_ = false;
   if (lost.empty()) return "";
   if (lost.size() > 1 || OneIn(5)) return Pick(lost) + " returns";
-  if (OneIn(2)) return Time();
+  // A node counts as lost only after some minutes.
+  if (!std::exchange(has_waited_for_node_, true))
+    return OneIn(3) ? "20 minutes pass" : "2 days pass";
   const std::string login = RunningNode(world);
   return fmt::format("system@{}$ sf node recover {}{} --yes", login, lost.front(),
                      OneIn(4) ? "" : " --rebuild");
@@ -168,8 +173,12 @@ std::string Chooser::Backup(World& world) {
   const std::string node = RunningNode(world);
   const auto& backups = world.backups();
   if (world.promises().rows().empty() && backups.empty()) return "";
-  if (backups.empty() || (backups.size() < 3 && OneIn(2)))
+  if (backups.empty() || (backups.size() < 3 && OneIn(2))) {
+    // See known/runs_twice_after_restore.steps.
+    if (!meets_known_faults_ && !std::ranges::all_of(world.promises().rows(), &Instance::was_built))
+      return "";
     return fmt::format("{}$ sf-node backup {}", node, static_cast<char>('A' + backups.size()));
+  }
   constexpr std::size_t kMaxRestores = 4;  // Each takes as long as twenty other steps.
   if (++restores_ > kMaxRestores) return "";
   return fmt::format("{}$ sf-node restore --replace {}", node, Pick(backups));

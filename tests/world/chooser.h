@@ -65,11 +65,13 @@ class Chooser {
   std::string RunningNode(World& world);
 
   std::mt19937_64 random_;
+  const bool meets_known_faults_;
   std::vector<Kind> kinds_;  ///< A kind may occur several times, which makes it likelier.
   std::vector<std::string> tenants_, names_;
   std::map<std::string, std::vector<std::string>> snapshots_;  ///< by instance
   std::size_t snapshots_taken_ = 0;
   std::size_t restores_ = 0;
+  bool has_waited_for_node_ = false;
   bool has_news_ = false;  ///< The nodes have not worked since the last request or fault.
 };
 

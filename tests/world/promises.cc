@@ -148,17 +148,18 @@ std::vector<Promises::Copy> Promises::ReadCopies() const {
   return copies;
 }
 
-bool Promises::IsInUse(const Copy& copy) const {
-  return std::ranges::any_of(rows_, [&copy](const Instance& row) {
+const Instance* Promises::UserOf(const Copy& copy) const {
+  const auto user = std::ranges::find_if(rows_, [&copy](const Instance& row) {
     const compute::InstanceFiles files(copy.host->storage() / "instances", row.uuid);
     return IsLive(row) && row.node == copy.host->name() && copy.mark.disk < row.disks.size() &&
            files.Disk(copy.mark.disk) == copy.file;
   });
+  return user == rows_.end() ? nullptr : &*user;
 }
 
 bool Promises::MayBeGone(const DiskSet& set) const {
   const auto undo_time = static_cast<double>(hosts_.front().config().undo_time.count());
-  return set.may_be_erased ||
+  return !set.is_acknowledged || set.may_be_erased ||
          (set.given_up_at && clocks::Now() >= *set.given_up_at + undo_time - 1);
 }
 
@@ -195,14 +196,16 @@ void Promises::AfterStep(const Intent& intent) {
   const bool lacks_space = std::ranges::any_of(hosts_, &Host::has_full_disk);
   for (DiskSet& set : disk_sets_) set.may_be_erased |= lacks_space && set.given_up_at;
   for (const Copy& copy : copies_) {
-    if (copy.mark.number == 0 || !IsInUse(copy)) continue;
-    DiskSet& set = disk_sets_[copy.mark.disk_set];
+    const Instance* const user = UserOf(copy);
     // A restored snapshot and a clone have the marks of a set, too, until their guests write.
-    if (images::HasData(copy.file) == true &&
-        lineages_.at(InstanceId(copy.file.parent_path().filename())) == set.lineage) {
-      set.given_up_at.reset();
-      set.may_be_erased = false;
-    }
+    if (copy.mark.number == 0 || user == nullptr || !user->was_built() ||
+        images::HasData(copy.file) != true)
+      continue;
+    DiskSet& set = disk_sets_.at(copy.mark.disk_set);
+    if (LineageOf(*user) != set.lineage) continue;
+    set.is_acknowledged = true;
+    set.given_up_at.reset();
+    set.may_be_erased = false;
   }
   CheckMarks([](const Copy&) { return true; }, kNoMarkIsErased);
   CheckPorts();
@@ -283,7 +286,7 @@ void Promises::AtRest() {
     Break(kChangesEnd, std::move(unfinished));
   CheckMarks(
       [this](const Copy& copy) {
-        return PlaceOf(*copy.host, copy.file) != "instances" || IsInUse(copy);
+        return PlaceOf(*copy.host, copy.file) != "instances" || UserOf(copy) != nullptr;
       },
       kMarksAreReachable);
   CheckCounts();

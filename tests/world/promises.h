@@ -66,6 +66,7 @@ class Promises {
     InstanceId lineage;
     std::vector<std::size_t> newest = {};  ///< the last acknowledged number, for each disk
     std::size_t written = 0;
+    bool is_acknowledged = false;  ///< The owner has been told that an instance with it is built.
     std::optional<double> given_up_at = {};  ///< by a request of its owner
     bool may_be_erased = false;              ///< before its time, by a purge or for lack of space
   };
@@ -89,7 +90,8 @@ class Promises {
   bool IsNewest(std::size_t disk_set, const std::vector<Mark>& marks) const;
   void CheckRunsOnce(const InstanceId& lineage);
   std::vector<Copy> ReadCopies() const;
-  bool IsInUse(const Copy& copy) const;
+  /// Returns the instance that has it as one of its disks, or null.
+  const Instance* UserOf(const Copy& copy) const;
   bool MayBeGone(const DiskSet& set) const;
   void FollowIntent(const Intent& intent, const std::vector<Instance>& before);
   /// `counts` selects the copies that keep the promise.
