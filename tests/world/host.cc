@@ -255,6 +255,10 @@ void Host::Tick() {
   });
 }
 
+void Host::Heartbeat() {
+  if (is_up()) Enter(Activity::kBookkeeping, [this] { (void)daemon_->Heartbeat(); });
+}
+
 bool Host::Work(std::size_t choice) {
   constexpr int kMaxJobs = 100;
   RunLoop();

@@ -73,6 +73,7 @@ class Host {
 
   /// A second has passed.
   void Tick();
+  void Heartbeat();
   /// Lets it read the rows and plan, and takes one of the planned actions. Returns false if there
   /// is none.
   bool Work(std::size_t choice = 0);

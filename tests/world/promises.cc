@@ -171,7 +171,8 @@ void Promises::FollowIntent(const Intent& intent, const std::vector<Instance>& b
       set.may_be_erased = true;
   }
   for (const Instance& old : before) {
-    if (old.spec.name_space != intent.tenant || old.spec.name != intent.instance) continue;
+    const bool is_named = old.spec.name_space == intent.tenant && old.spec.name == intent.instance;
+    if (!is_named && !intent.instance.empty()) continue;
     const auto now = std::ranges::find(rows_, old.uuid, &Instance::uuid);
     const bool has_ended = now == rows_.end() || !IsLive(*now);
     for (DiskSet& set : disk_sets_) {

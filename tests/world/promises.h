@@ -25,7 +25,7 @@ struct Breach {
 /// What a request of a tenant asks for, as far as that concerns the promises.
 struct Intent {
   NamespaceId tenant = {};
-  std::string instance = {};  ///< its name
+  std::string instance = {};  ///< its name; empty: any
   bool gives_up_disks = false;
   bool purges = false;
   bool changes_ports = false;

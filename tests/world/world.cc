@@ -51,7 +51,7 @@ void AwaitDisconnections(const Config& config) {
 
 /// `words` are those of sf.
 Intent IntentOf(const std::string& tenant, const std::vector<std::string>& words) {
-  if (words.at(1) != "instance") return {};
+  if (words.at(1) != "instance") return {.gives_up_disks = words.at(2) == "recover"};
   const std::string& verb = words.at(2);
   return {.tenant = NamespaceId(tenant),
           .instance = words.at(3),
@@ -224,6 +224,7 @@ void World::PassTime(std::chrono::seconds time) {
   clocks::Advance(time - ticks);
   for (Host& host : hosts_) {
     if (host.has_power()) StartHost(host);  // systemd restarts a daemon that has crashed.
+    if (time > ticks) host.Heartbeat();     // Otherwise, the others would take it for silent.
   }
   for (auto passed = 0s; passed < ticks; ++passed) {
     clocks::Advance(1s);

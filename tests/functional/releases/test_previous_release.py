@@ -172,7 +172,6 @@ class CopiesOfLineages(OldCluster):
     def test_a_port_stays_closed_whichever_of_them_has_closed_it(self) -> None:
         self.node, = self.nodes
         self.client = self.node.client()
-        self.client.call("POST", "/networks", {"name": "front", "netblock": "10.8.0.0/24"})
         names = ("by-070", "by-080", "by-both")
 
         def narrow_and_delete(name: str) -> None:
@@ -181,8 +180,9 @@ class CopiesOfLineages(OldCluster):
             self.client.wait(self.client.call("DELETE", f"/instances/{name}")["uuid"], "deleted")
 
         for name in (*names, "running"):
-            self.client.wait(self.client.create(name, **BLANK, ports=[{"port": 80}, RESTRICTED],
-                                                snapshots={"every": 86400, "keep": 2})["uuid"], "created")
+            self.client.call("POST", "/networks", {"name": name, "netblock": "10.8.0.0/24"})
+            fields = {**BLANK, "network": [{"network_uuid": name}], "ports": [{"port": 80}, RESTRICTED]}
+            self.client.wait(self.client.create(name, **fields, snapshots={"every": 86400, "keep": 2})["uuid"], "created")
             self.client.take_named_snapshot(name, "first")
         narrow_and_delete("by-070")
         self.restart_as(self.node, self.programs_of(PREVIOUS) / "sf-node")
