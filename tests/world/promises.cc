@@ -208,7 +208,12 @@ void Promises::AfterStep(const Intent& intent) {
     set.given_up_at.reset();
     set.may_be_erased = false;
   }
-  CheckMarks([](const Copy&) { return true; }, kNoMarkIsErased);
+  // No undo can bring back what a move has yet to take over.
+  const auto counts = [this](const Copy& copy) {
+    return !disk_sets_[copy.mark.disk_set].given_up_at ||
+           !copy.file.string().contains(compute::InstanceFiles::kIncomingPrefix);
+  };
+  CheckMarks(counts, kNoMarkIsErased);
   CheckPorts();
 }
 

@@ -195,7 +195,7 @@ class CopiesOfLineages(OldCluster):
         self.restart_as(self.node, TODAY)
         self.assertEqual(2, self.client.show("running")["snapshots"]["keep"])
         for name in names:
-            self.sf("--async", "block", "instance", "restore", name, "first")
+            self.warns("no agent flushed", "--async", "block", "instance", "restore", name, "first")
             instance = self.client.show(name)
             self.assertEqual(([{**RESTRICTED, "to": 22}], 5),
                              (instance["interfaces"][0]["published"], instance["snapshots"]["keep"]), name)
