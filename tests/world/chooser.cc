@@ -6,6 +6,13 @@
 #include <utility>
 
 namespace sf::world {
+namespace {
+
+bool IsChanging(const Instance& row) {
+  return row.state != InstanceState::kCreated && row.state != InstanceState::kError;
+}
+
+}  // namespace
 
 Chooser::Chooser(std::uint64_t seed, bool meets_known_faults)
     : random_(seed), meets_known_faults_(meets_known_faults) {
@@ -37,9 +44,9 @@ void Chooser::AvoidKnownFaults() {
 }
 
 std::string Chooser::Next(World& world) {
-  if (has_news_ && !OneIn(4)) {
+  if (has_news_ && !OneIn(6)) {
     if (std::string step = Interruption(world); !step.empty()) return step;
-    has_news_ = false;
+    has_news_ = has_interrupted_ = false;
     return "all nodes work";
   }
   std::string step = OneIn(3) ? "" : AfterPowerLoss(world);
@@ -50,15 +57,18 @@ std::string Chooser::Next(World& world) {
   return step.empty() ? Time() : step;
 }
 
-// A death matters most while the nodes have something to do.
+// A death matters most while the nodes have something to do, above all in a resize or a move.
 std::string Chooser::Interruption(World& world) {
-  const bool is_changing = std::ranges::any_of(world.promises().rows(), [](const Instance& row) {
-    return row.awaits_restart() ||
-           (row.state != InstanceState::kCreated && row.state != InstanceState::kError);
-  });
-  const Kind kind =
-      Pick(std::array{Kind::kCrash, Kind::kPowerLoss, Kind::kPowerLoss, Kind::kOneAction});
-  return is_changing && std::ranges::contains(kinds_, kind) && !OneIn(3) ? Step(world, kind) : "";
+  using enum Kind;
+  std::vector<Kind> faults = kinds_;
+  std::erase_if(
+      faults, [](Kind kind) { return kind != kCrash && kind != kPowerLoss && kind != kOneAction; });
+  const auto& rows = world.promises().rows();
+  const bool is_due = std::ranges::any_of(rows, &Instance::awaits_restart)
+                          ? !OneIn(4)
+                          : std::ranges::any_of(rows, IsChanging) && OneIn(4);
+  if (faults.empty() || !is_due || std::exchange(has_interrupted_, true)) return "";
+  return Step(world, Pick(faults));
 }
 
 std::string Chooser::Step(World& world, Kind kind) {
@@ -141,16 +151,16 @@ std::string Chooser::Arguments(Kind kind, const std::string& name, const Instanc
 }
 
 std::string Chooser::Death(World& world, const char* verb) {
-  std::vector<std::string> nodes = {AnyNode()};
+  std::vector<std::string> busy;
   for (const Instance& row : world.promises().rows()) {
     if (row.awaits_restart())
-      nodes.insert(nodes.end(), {row.node.value, row.restart->node.value, row.restart->node.value});
-    if (row.state != InstanceState::kCreated) nodes.insert(nodes.end(), 2, row.node.value);
+      busy.insert(busy.end(), {row.node.value, row.restart->node.value, row.restart->node.value});
+    if (IsChanging(row)) busy.push_back(row.node.value);
   }
-  const std::string node = Pick(nodes);
+  if (busy.empty()) return OneIn(3) ? fmt::format("{} {}", AnyNode(), verb) : "";
+  const std::string node = Pick(busy);
   constexpr std::size_t kMaxPoints = 12;
-  return OneIn(5) ? fmt::format("{} {}", node, verb)
-                  : fmt::format("{} {} at point {}", node, verb, 1 + Below(kMaxPoints));
+  return fmt::format("{} {} at point {}", node, verb, 1 + Below(kMaxPoints));
 }
 
 std::string Chooser::AfterPowerLoss(World& world) {

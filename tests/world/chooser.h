@@ -72,6 +72,7 @@ class Chooser {
   std::size_t snapshots_taken_ = 0;
   std::size_t restores_ = 0;
   bool has_waited_for_node_ = false;
+  bool has_interrupted_ = false;
   bool has_news_ = false;  ///< The nodes have not worked since the last request or fault.
 };
 
