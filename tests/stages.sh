@@ -18,6 +18,7 @@ lint           ci      sources  apt packages:lint compiler
 build          run,ci  sources  compiler
 unit           run     units    compiler packages:unit program:qemu-img program:isoinfo
 sim            run     units    compiler packages:unit
+world          run     units    hosts compiler packages:host
 scripts        ci      machines hosts packages:package packages:format packages:tidy
 package        ci      machines hosts compiler packages:systemd
 host           run,ci  hosts    hosts compiler packages:host
@@ -132,6 +133,7 @@ stage_lint() {
 # Makes beforehand what the later stages need, so that nothing is compiled beside their cases.
 stage_build() {
   local targets=(unit_tests sim_tests sim_seeds host_tests functional_programs) status=0
+  if will_run world; then targets+=(world_tests); fi
   if will_run functional; then
     make_guests &
   fi
@@ -162,6 +164,12 @@ stage_sim() {
     "$in/sim_seeds"
     "$in/sim_tests" '[long]'
   fi
+}
+
+# Three nodes in one process, from seeds: see tests/world/README.md. With SF_WORLD_SECONDS, the seeds are new ones.
+stage_world() {
+  build "$preset" world_tests
+  SF_WORLD_LOG=$root/build/tests/world-last-run.log "build/$preset/tests/world_tests" ${SF_WORLD_SECONDS:+'[seeds]'}
 }
 
 stage_trixie() { tests/trixie; }

@@ -39,8 +39,8 @@ void Chooser::AvoidKnownFaults() {
     if (OneIn(2)) requests = {fault};
     std::erase_if(kinds_, [&requests](Kind kind) { return std::ranges::contains(requests, kind); });
   };
-  keep_apart(kBackup, {kResize, kRename, kAddDisk, kMove, kDrain});  // A1, A3 and A4
-  keep_apart(kPowerLoss, {kMove, kDrain});                           // A2
+  keep_apart(kBackup, {kResize, kRename, kAddDisk, kMove, kDrain});
+  keep_apart(kPowerLoss, {kMove, kDrain});
 }
 
 std::string Chooser::Next(World& world) {

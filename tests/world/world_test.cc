@@ -61,15 +61,15 @@ TEST_CASE("World: a seed gives the same trace twice") {
   CHECK(run.trace == RunSequence(run.steps).trace);
 }
 
-TEST_CASE("World: each known failure still breaks its promise") {
+TEST_CASE("World: each stored sequence ends as its file says") {
   const auto files = ListFolder(std::filesystem::path(test::SourceFolder()) / "tests/world/known");
   REQUIRE_FALSE(files.empty());
   for (const auto& file : files) {
     const Run run = RunSequence(ReadSequence(file));
-    INFO(
-        fmt::format("{}: {}. Once it is fixed, move it to passing/.", file.string(), InWords(run)));
-    CHECK((run.breach &&
-           ReadWhole(file).value().contains("# breaks: " + run.breach->promise + '\n')));
+    const std::string text = ReadWhole(file).value();
+    INFO(fmt::format("{}:\n{}", file.string(), InWords(run)));
+    CHECK(run.breach.has_value() == text.contains("# breaks: "));
+    CHECK((!run.breach || text.contains("# breaks: " + run.breach->promise + '\n')));
   }
 }
 
