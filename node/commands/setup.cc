@@ -225,11 +225,12 @@ bool HasCluster(const Config& config) {
   return !config.sql.hosts.empty() && store::HasTables(OpenStore(config)->database) == true;
 }
 
-/// The database gets all secrets of the cluster.
-Result<void> CheckSqlIsEncrypted(const Config& config) {
+/// The database gets all secrets of a new or a revived cluster.
+Result<void> CheckSqlIsEncrypted(const Config& config, bool revives) {
   if (!config.sql_tls_ca.empty() || IsOwnDatabase(config)) return {};
   for (const auto& [name, port] : config.sql.hosts) {
     if (IsLoopbackHost(name) || IsOwnAddress(name)) continue;
+    if (!revives && HasCluster(config)) break;
     return Fail(Code::kConflict,
                 "the cluster's secrets would travel to the database at {} in clear text: add "
                 "--sql-tls-ca FILE with the CA of that server, or --allow-plain-sql",
@@ -281,10 +282,7 @@ Result<void> SetUp(const Invocation& invocation, const SetupFlags& flags) {
   const auto known = RecallSecrets(config);
   if (known) TRY(CheckCanResume(invocation, flags, *known));
   const std::optional<Revival> revival = TRY(FindRevival(invocation, flags, known));
-  if (!known && !flags.allow_plain_sql) {
-    auto encrypted = CheckSqlIsEncrypted(config);
-    if (!encrypted && (revival || !HasCluster(config))) return encrypted;
-  }
+  if (!known && !flags.allow_plain_sql) TRY(CheckSqlIsEncrypted(config, revival.has_value()));
   if (known && flags.dry_run) {
     fmt::print("This machine is already a node. Setup would run any missing steps and checks.\n");
   } else if (!known) {

@@ -326,10 +326,8 @@ std::vector<ConfigOption> InstanceOptions() {
       {"LIBVIRT_URI", "URI", "The URI of the libvirt daemon.", "qemu:///system",
        Text(&Config::libvirt_uri, IsNotEmpty)},
       {"CONSOLE_ADDRESS", "ADDRESS",
-       "Address on which serial consoles listen, without any authentication, and screens, which "
-       "need the\npassword from GET /instances/{ref}/vdiconsolehelper. Without it, consoles have "
-       "no "
-       "port, and screens\nlisten on 127.0.0.1.",
+       "Address on which serial consoles listen, without authentication, and screens, which need a "
+       "password.\nWithout it, consoles have no port, and screens listen on 127.0.0.1.",
        "", SetConsoleAddress},
       {"CONSOLE_PORTS", "FIRST-LAST", "Port range for serial consoles and screens.", "30000-39999",
        SetConsolePorts},

@@ -94,7 +94,7 @@ TEST_CASE("LineageStore: an instance keeps the schedule that 0.7.0 has stored", 
   REQUIRE(store.database.Execute(
       GENERATE("DELETE FROM lineages", "UPDATE lineages SET has_copies = TRUE")));
   store.RepeatStepsFrom(73);
-  CHECK(store.Get(store.box.uuid).snapshots == schedule);
+  CHECK(ScheduleText(store.Get(store.box.uuid).snapshots) == ScheduleText(schedule));
   CHECK(store.instances.List({.lineage = store.box.uuid}).value().size() == 1);
 }
 

@@ -275,7 +275,8 @@ def check_file(path, text):
 
 
 def check_step(text):
-    """Checks that a step of the schema only adds what an older daemon can ignore."""
+    """Checks that a step of the schema only adds what an older daemon can ignore. One that says so may convert rows."""
+    conversions = ("UPDATE ", "DELETE ", "REPLACE INTO ") if "\n-- Converts " in text else ()
     text = re.sub(r"--.*|'[^'\n]*'", "", text)
     text_of_step = " ".join(text.upper().split())
     for statement in re.finditer(r"\S[^;]*;?", text):
@@ -290,7 +291,7 @@ def check_step(text):
                     yield number, "older daemons use this table: only ADD COLUMN, ADD KEY and a longer text are allowed"
                 elif "NOT NULL" in change and "DEFAULT" not in change:
                     yield number, "older daemons do not fill this column: give it a default"
-        elif not words.startswith(("CREATE TABLE ", "INSERT INTO ")):
+        elif not words.startswith(("CREATE TABLE ", "INSERT INTO ", *conversions)):
             yield number, "a step must only add: use CREATE TABLE, ALTER TABLE or INSERT INTO"
         if words.count("REFERENCES") > len(re.findall("ON DELETE (CASCADE|SET NULL)", words)):
             yield number, "older daemons could not delete the row that this refers to: add ON DELETE CASCADE"

@@ -191,7 +191,13 @@ std::string Chooser::Backup(World& world) {
   }
   constexpr std::size_t kMaxRestores = 4;  // Each takes as long as twenty other steps.
   if (++restores_ > kMaxRestores) return "";
-  return fmt::format("{}$ sf-node restore --replace {}", node, Pick(backups));
+  std::set<std::string> choices = backups;
+  std::erase_if(choices,
+                [this](const std::string& backup) { return undone_backups_.contains(backup); });
+  const std::string backup = Pick(choices);
+  // See known/expired_by_later_backup.steps.
+  if (!meets_known_faults_) undone_backups_.insert(backups.upper_bound(backup), backups.end());
+  return fmt::format("{}$ sf-node restore --replace {}", node, backup);
 }
 
 std::string Chooser::Time() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,7 @@ class Chooser {
   std::vector<Kind> kinds_;  ///< A kind may occur several times, which makes it likelier.
   std::vector<std::string> tenants_, names_;
   std::map<std::string, std::vector<std::string>> snapshots_;  ///< by instance
+  std::set<std::string> undone_backups_;  ///< An earlier one has been restored since.
   std::size_t snapshots_taken_ = 0;
   std::size_t restores_ = 0;
   bool has_waited_for_node_ = false;

@@ -12,9 +12,10 @@
 
 #include "node/base/check.h"
 
-// NOLINTBEGIN(bugprone-reserved-identifier): the linker's --wrap prescribes these names.
+// NOLINTBEGIN(readability-identifier-naming, bugprone-reserved-identifier): the linker's --wrap
+// prescribes these names.
 extern "C" int __real_clock_gettime(clockid_t clock, timespec* time);
-// NOLINTEND(bugprone-reserved-identifier)
+// NOLINTEND(readability-identifier-naming, bugprone-reserved-identifier)
 
 namespace sf::world::clocks {
 namespace {
@@ -84,7 +85,8 @@ void StampNewFiles(const std::filesystem::path& folder) {
 }  // namespace sf::world::clocks
 
 // These take the place of the definitions in the C++ and C libraries.
-// NOLINTBEGIN(bugprone-reserved-identifier, bugprone-std-namespace-modification)
+// NOLINTBEGIN(readability-identifier-naming, bugprone-reserved-identifier,
+// bugprone-std-namespace-modification)
 
 std::chrono::system_clock::time_point std::chrono::system_clock::now() noexcept {
   return time_point(sf::world::clocks::Read(CLOCK_REALTIME));
@@ -123,4 +125,5 @@ int __wrap_crypto_pwhash_str(char* hash, const char* secret, unsigned long long 
 }
 
 }  // extern "C"
-// NOLINTEND(bugprone-reserved-identifier, bugprone-std-namespace-modification)
+// NOLINTEND(readability-identifier-naming, bugprone-reserved-identifier,
+// bugprone-std-namespace-modification)

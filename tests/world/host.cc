@@ -25,6 +25,8 @@ namespace {
 constexpr const char* kDiskSize = "size=100g";
 constexpr double kSecondsUntilDead = 60;
 
+Host* current_host = nullptr;
+
 /// The periodic jobs that concern instances and their files. The others would need a real network.
 constexpr auto kBookkeeping = std::to_array<std::string_view>(
     {"reconcile", "heartbeat", "lost nodes", "maintenance", "saving the rows", "power requests",
@@ -83,6 +85,8 @@ Host::Host(int number, const std::filesystem::path& root, const std::string& sql
 }
 
 Host::~Host() = default;
+
+Host* Host::Current() { return current_host; }
 
 Environment Host::Options() const {
   return {{"SHAKENFIST_SQL_URL", sql_url_},
@@ -148,9 +152,9 @@ void Host::Die(Death death) {
 }
 
 void Host::RemoveDaemon() {
-  Host* const outer = std::exchange(current_, this);
+  Host* const outer = std::exchange(current_host, this);
   daemon_.reset();
-  current_ = outer;
+  current_host = outer;
   posted_.clear();
   for (auto* const queue : {&cache_jobs_, &bookkeeping_, &actions_}) queue->clear();
   is_dying_ = false;
@@ -177,7 +181,7 @@ void Host::EndFaults() {
 }
 
 bool Host::Enter(Activity activity, const std::function<void()>& code) {
-  Host* const outer = std::exchange(current_, this);
+  Host* const outer = std::exchange(current_host, this);
   const Activity outer_activity = std::exchange(activity_, activity);
   {
     // These belong to the thread, and the code may be abandoned before it restores them.
@@ -188,7 +192,7 @@ bool Host::Enter(Activity activity, const std::function<void()>& code) {
     --depth_;
   }
   activity_ = outer_activity;
-  current_ = outer;
+  current_host = outer;
   const bool has_survived = !is_dying_;
   if (is_dying_ && depth_ == 0) RemoveDaemon();
   if (outer != nullptr && outer->is_dying_) Abandon();
@@ -196,7 +200,8 @@ bool Host::Enter(Activity activity, const std::function<void()>& code) {
 }
 
 void Host::PassPoint() {
-  if (activity_ == Activity::kBookkeeping || points_left_ == 0 || --points_left_ > 0) return;
+  if (activity_ == Activity::kBookkeeping || points_left_ == 0) return;
+  if (--points_left_ > 0) return;
   fmt::print(stderr, "{} dies here\n", name_);
   Die(planned_death_);
   Abandon();

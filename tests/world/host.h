@@ -49,7 +49,7 @@ class Host {
   Host& operator=(const Host&) = delete;
 
   /// Returns the host whose code is running, or null.
-  static Host* Current() { return current_; }
+  static Host* Current();
 
   const NodeId& name() const { return name_; }
   const std::string& address() const { return address_; }
@@ -115,8 +115,6 @@ class Host {
   void RunJob(std::deque<Job>& queue, std::size_t position, Activity activity);
   void RemoveDaemon();
   Environment Options() const;
-
-  static inline Host* current_ = nullptr;
 
   const NodeId name_;
   const std::string address_;

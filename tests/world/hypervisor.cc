@@ -43,6 +43,7 @@ const std::filesystem::path& DiskOf(const Domain& domain, const std::string& dev
 
 }  // namespace
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the product declares it.
 Hypervisor::Hypervisor(std::string /*uri*/, const std::string& /*cluster_id*/,
                        std::chrono::milliseconds /*patience*/) {}
 Hypervisor::~Hypervisor() = default;

@@ -35,7 +35,7 @@ using NextStep = std::function<std::string(World&)>;
 
 /// Gives this process a network with the addresses of the nodes, and starts the database in it.
 int DatabasePort() {
-  static const int kPort = [] {
+  static const int port = [] {
     SF_CHECK(::unshare(CLONE_NEWNET | CLONE_NEWNS) == 0);
     SF_CHECK(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0);
     SF_CHECK(RunChild(
@@ -45,7 +45,7 @@ int DatabasePort() {
     SF_CHECK(Templates::Load({}));
     return test::SharedMariaDb().port();
   }();
-  return kPort;
+  return port;
 }
 
 std::string MakeEmptyDatabase(int port) {

@@ -11,8 +11,8 @@ Result<Templates> LoadTemplatesOnce(const std::filesystem::path& folder) asm(
     "__wrap_" SF_LOAD_TEMPLATES);
 
 Result<Templates> LoadTemplatesOnce(const std::filesystem::path& folder) {
-  static const Result<Templates> kTemplates = ReallyLoadTemplates(folder);
-  return kTemplates;
+  static const Result<Templates> templates = ReallyLoadTemplates(folder);
+  return templates;
 }
 
 }  // namespace sf::world

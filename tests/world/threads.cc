@@ -62,6 +62,7 @@ int BetweenPoints(bool matters, auto call) {
 
 namespace sf {
 
+// NOLINTBEGIN(performance-*): the product declares these.
 struct EventLoop::Implementation {};
 EventLoop::EventLoop() = default;
 EventLoop::~EventLoop() = default;
@@ -71,14 +72,15 @@ void EventLoop::OnSignal(int /*signal*/, Callback /*callback*/) {}
 void EventLoop::Run() {}
 void EventLoop::Stop() {}
 EventLoop::Alarm::Alarm(EventLoop& /*loop*/, Callback /*callback*/) : handle_(nullptr) {}
-EventLoop::Alarm::~Alarm() = default;
+EventLoop::Alarm::~Alarm() { Cancel(); }
 void EventLoop::Alarm::Set(std::chrono::steady_clock::time_point /*when*/) {}
 void EventLoop::Alarm::Cancel() {}
 EventLoop::Watch::Watch(EventLoop& /*loop*/, int /*descriptor*/, Callback /*on_readable*/,
                         Callback /*on_writable*/)
     : handle_(nullptr) {}
-EventLoop::Watch::~Watch() = default;
+EventLoop::Watch::~Watch() { Want(false, false); }
 void EventLoop::Watch::Want(bool /*readable*/, bool /*writable*/) {}
+// NOLINTEND(performance-*)
 
 WorkerPool::WorkerPool(std::size_t threads, std::size_t limit, std::chrono::milliseconds patience)
     : most_threads_(threads), limit_(limit), patience_(patience) {}
@@ -114,7 +116,8 @@ std::optional<double> TestTime() {
 }  // namespace sf
 
 // These take the place of the definitions in the C++ and C libraries.
-// NOLINTBEGIN(bugprone-reserved-identifier, bugprone-std-namespace-modification)
+// NOLINTBEGIN(readability-identifier-naming, bugprone-reserved-identifier,
+// bugprone-std-namespace-modification)
 
 void std::condition_variable::wait(std::unique_lock<std::mutex>& lock) {
   pthread_mutex_t* const mutex = lock.mutex()->native_handle();
@@ -158,4 +161,5 @@ int unlinkat(int folder, const char* name, int flags) noexcept {
 }
 
 }  // extern "C"
-// NOLINTEND(bugprone-reserved-identifier, bugprone-std-namespace-modification)
+// NOLINTEND(readability-identifier-naming, bugprone-reserved-identifier,
+// bugprone-std-namespace-modification)

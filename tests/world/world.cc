@@ -27,6 +27,8 @@ constexpr const char* kRoot = "/run/world";
 /// Each periodic job that matters here runs within this time.
 constexpr auto kLongestPeriod = 10s;
 
+World* current_world = nullptr;
+
 template <class T>
 bool Report(const Result<T>& result) {
   if (!result) fmt::print(stderr, "failed: {}\n", result.error().message);
@@ -63,7 +65,7 @@ Intent IntentOf(const std::string& tenant, const std::vector<std::string>& words
 }  // namespace
 
 World::World(const std::string& sql_url) {
-  current_ = this;
+  current_world = this;
   // The product keeps some files in /run, and must not find the services of the real machine there.
   SF_CHECK(::unshare(CLONE_NEWNS) == 0 && ::mount("none", "/run", "tmpfs", 0, "mode=755") == 0);
   clocks::Begin();
@@ -83,6 +85,8 @@ World::World(const std::string& sql_url) {
   PassTime(1s);
 }
 
+World& World::Current() { return *current_world; }
+
 Host& World::FindHost(std::string_view name) {
   const auto found = std::ranges::find_if(hosts_, [name](const Host& host) {
     return host.name().value == name || host.address() == name;
@@ -92,8 +96,8 @@ Host& World::FindHost(std::string_view name) {
 }
 
 bool World::Take(const std::string& step) {
-  static const std::regex kTime(R"((\d+) (second|minute|hour|day)s? pass(es)?)");
-  static const std::map<std::string, std::chrono::seconds> kUnits = {
+  static const std::regex time_pattern(R"((\d+) (second|minute|hour|day)s? pass(es)?)");
+  static const std::map<std::string, std::chrono::seconds> units = {
       {"second", 1s}, {"minute", 1min}, {"hour", 1h}, {"day", 24h}};
   fmt::print(stderr, "\n== {}\n", step);
   Words words = SplitAt(step, ' ');
@@ -101,8 +105,8 @@ bool World::Take(const std::string& step) {
   words.erase(words.begin());
   Intent intent;
   bool has_succeeded = true;
-  if (std::smatch time; std::regex_match(step, time, kTime)) {
-    PassTime(std::stoi(time[1]) * kUnits.at(time[2]));
+  if (std::smatch time; std::regex_match(step, time, time_pattern)) {
+    PassTime(std::stoi(time[1]) * units.at(time[2]));
   } else if (step == "all nodes work") {
     WorkUntilQuiet();
   } else if (words.at(0) == "sf") {
@@ -174,11 +178,11 @@ bool World::RestoreDatabase(Host& host, const std::string& backup) {
 }
 
 bool World::TakeStepOfHost(Host& host, const std::string& step) {
-  static const std::regex kDeath("(crashes|loses power)( at point (\\d+))?");
-  static const std::regex kAction("takes action (\\d+)");
+  static const std::regex death_pattern("(crashes|loses power)( at point (\\d+))?");
+  static const std::regex action_pattern("takes action (\\d+)");
   std::smatch parts;
-  if (std::regex_match(step, parts, kAction)) return host.Work(std::stoul(parts[1]) - 1);
-  if (std::regex_match(step, parts, kDeath)) {
+  if (std::regex_match(step, parts, action_pattern)) return host.Work(std::stoul(parts[1]) - 1);
+  if (std::regex_match(step, parts, death_pattern)) {
     const auto death = parts[1] == "crashes" ? Host::Death::kOfDaemon : Host::Death::kOfMachine;
     parts[3].matched ? host.DieAtPoint(std::stoi(parts[3]), death) : host.Die(death);
   } else if (step == "returns") {

@@ -21,7 +21,7 @@ class World {
   /// The database must be empty.
   explicit World(const std::string& sql_url);
 
-  static World& Current() { return *current_; }
+  static World& Current();
 
   /// Takes the step, and checks the promises. A step that makes no sense now has no effect. Returns
   /// whether it has succeeded.
@@ -49,8 +49,6 @@ class World {
   void PassTime(std::chrono::seconds time);
   void ElectNetworkNode();
   void Gossip();
-
-  static inline World* current_ = nullptr;
 
   std::deque<Host> hosts_;
   std::unique_ptr<store::Store> store_;

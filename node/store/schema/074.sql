@@ -11,7 +11,7 @@ ALTER TABLE instances ADD COLUMN has_console_socket BOOLEAN NOT NULL DEFAULT FAL
 -- Each node caches which images are shared.
 ALTER TABLE artifacts ADD KEY by_sharing_with_children (live, shared_with_children);
 
--- Up to 0.8.0, a build left passwords and SSH keys in its image.
+-- Converts the builds up to 0.8.0 into disks that are not cleaned, because they have passwords and SSH keys.
 UPDATE blobs b JOIN blob_metadata m ON m.blob_uuid = b.uuid SET b.user_data_of = m.namespace
 WHERE b.user_data_of = '' AND b.stored AND IF(JSON_VALID(m.metadata), JSON_UNQUOTE(JSON_EXTRACT(m.metadata, '$.build')) NOT LIKE '2-%'
                                               AND JSON_UNQUOTE(JSON_EXTRACT(m.metadata, '$.origin')) LIKE 'built from %', FALSE);

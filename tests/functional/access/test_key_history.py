@@ -40,7 +40,8 @@ class KeyHistory(SfTest):
         return next(key for key in keys if key["name"] == name)
 
     def statuses(self, *clients: Client) -> list[int]:
-        return [self.admin.bare("POST", "/auth", {"namespace": one.namespace, "key": one.key}).status for one in clients]
+        logins = ({"namespace": one.namespace, "key": one.key} for one in clients)
+        return [self.admin.bare("POST", "/auth", login).status for login in logins]
 
     @ci
     def test_what_she_has_added_needs_a_decision_and_can_go_with_her(self) -> None:

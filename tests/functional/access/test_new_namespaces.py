@@ -119,8 +119,8 @@ class DefaultAddresses(ThreeNodes):
             self.here.call("POST", "/networks", {"name": name, **plain})
         self.admin.call("PUT", f"{SPACES}/team/limits", {"addresses": 2})
         self.assertEqual(6, self.count_networks_with_nat(self.here, "team"))
-        statuses = [self.here.request("PUT", f"/networks/{name}", {"name": name, **plain, "provide_nat": True,
-                                                                  "replace": True}).status for name in "abc"]
+        with_nat = {**plain, "provide_nat": True, "replace": True}
+        statuses = [self.here.request("PUT", f"/networks/{name}", {"name": name, **with_nat}).status for name in "abc"]
         self.assertEqual([507, 507], statuses[1:])
         self.admin.call("PUT", f"{SPACES}/team/limits", {"networks": 20})
         self.here.call("POST", "/networks", {"name": "more", "netblock": "10.0.0.0/24"})

@@ -46,7 +46,8 @@ class ConsoleSocket(ThreeNodes):
         return [word == "True" for word in said.split()]
 
     def assert_console_works(self) -> None:
-        stream = Stream(self.client.url.geturl(), self.client.call("POST", "/instances/box/ticket", {"to": "console"})["path"])
+        ticket = self.client.call("POST", "/instances/box/ticket", {"to": "console"})
+        stream = Stream(self.client.url.geturl(), ticket["path"])
         try:
             stream.send(b"echo says-$((6*7))\n")
             stream.read(b"says-42", BOOT)

@@ -4,7 +4,6 @@
 import contextlib
 import json
 import pathlib
-import re
 import subprocess
 import tempfile
 from collections.abc import Iterator

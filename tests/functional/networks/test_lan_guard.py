@@ -106,7 +106,8 @@ class LanGuard(LanNodes):
             self.on("h2", f"nft delete table inet {table}")
             self.assert_reaches(allowed, self.services())
         self.clean()
-        wait_for(lambda: not any(table in self.on(host, "nft list tables") for host in self.hosts), 30, "no rule is left")
+        wait_for(lambda: not any(table in self.on(host, "nft list tables") for host in self.hosts), 30,
+                 "no rule is left")
 
     def test_no_node_routes_for_a_tenant_and_the_operators_own_guests_are_free(self) -> None:
         self.on("infra", f"ip address add {BEYOND}/32 dev lo")

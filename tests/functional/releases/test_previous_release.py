@@ -182,7 +182,8 @@ class CopiesOfLineages(OldCluster):
         for name in (*names, "running"):
             self.client.call("POST", "/networks", {"name": name, "netblock": "10.8.0.0/24"})
             fields = {**BLANK, "network": [{"network_uuid": name}], "ports": [{"port": 80}, RESTRICTED]}
-            self.client.wait(self.client.create(name, **fields, snapshots={"every": 86400, "keep": 2})["uuid"], "created")
+            made = self.client.create(name, **fields, snapshots={"every": 86400, "keep": 2})
+            self.client.wait(made["uuid"], "created")
             self.client.take_named_snapshot(name, "first")
         narrow_and_delete("by-070")
         self.restart_as(self.node, self.programs_of(PREVIOUS) / "sf-node")
