@@ -233,8 +233,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
   TRY(CheckHasSections(spec, xml));
   // An emulated guest does not reach the host's KVM, and without svm it sees a socket for each
   // core.
-  if (!spec.nested_virtualization && spec.architecture == Architecture::kAmd64 &&
-      spec.virt_type == VirtType::kKvm)
+  if (!spec.nested_virtualization && spec.architecture == Architecture::kAmd64 && kvm)
     xml = WithoutNestedVirtualization(std::move(xml));
   if (!spec.machine_id.empty() && spec.machine_id != spec.id)
     xml = WithMachineId(std::move(xml), spec.machine_id);

@@ -80,10 +80,10 @@ TEST_CASE("Migrate: a schema_version up to the limit is used, and one above it i
     REQUIRE(database.Execute("INSERT INTO schema_version VALUES (?, 0)", version));
     return Migrate(database);
   };
-  const auto newer = pretend(27);
+  const auto newer = pretend(28);
   REQUIRE(newer);
   CHECK(newer->to == NewestStep());
-  const auto too_new = pretend(28);
+  const auto too_new = pretend(29);
   REQUIRE_FALSE(too_new);
   CHECK(too_new.error().code == Code::kConflict);
   CHECK_THAT(too_new.error().message, Contains("upgrade this sf-node"));

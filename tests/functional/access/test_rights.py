@@ -15,7 +15,7 @@ from unittest.mock import ANY
 from support import disk_images
 from support.client import Client
 from support.cluster import cluster, gate, slow, wait_for
-from support.openapi import SUM_OF_EVENTS, SUM_OF_LINEAGES, Description, fill, one_of_everything
+from support.openapi import SUM_OF_EVENTS, Description, fill, one_of_everything
 from access.test_auth import decode, encode, signed
 from support.three_nodes import ThreeNodes
 
@@ -102,10 +102,10 @@ class EveryRoute(ThreeNodes):
         wait_for(lambda: not under_way(), 60, "the work that earlier calls have asked for has ended", under_way)
         # The last use of a key, which is in grants, is recorded later. So are logins, which event_feed counts.
         living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants", "events",
-                  "event_feed", "lineages")
+                  "event_feed")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
-        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}; {SUM_OF_EVENTS}; {SUM_OF_LINEAGES}")
+        return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}; {SUM_OF_EVENTS}")
 
     def better(self, route):
         """Replaces values in examples that do not exist in this cluster."""

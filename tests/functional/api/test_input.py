@@ -146,7 +146,7 @@ class Input(SfTest):
     def test_each_change_refuses_an_unknown_field_and_changes_nothing(self):
         def state():
             tables = "namespaces namespace_keys namespace_limits namespace_budgets namespace_trust networks" \
-                     " dns_records interfaces instance_groups uploads apply_locks lab_deadlines named_snapshots"
+                     " dns_records interfaces instance_groups uploads apply_locks lab_deadlines named_snapshots" \
                      " lineages"
             return [self.bed.sql(self.node.database, statement) for statement in (
                 f"CHECKSUM TABLE {', '.join(tables.split())}",
