@@ -130,7 +130,7 @@ endforeach()
 sf_use_precompiled(world_tests sf_test_headers)
 
 # These stages change the machine that they run on, so only tests/run starts them, on test hosts that it makes.
-foreach(stage host functional package)
+foreach(stage host world functional package)
   add_test(NAME ${stage} COMMAND ${CMAKE_COMMAND} -E echo "needs a test host: run sudo tests/run --only ${stage}")
   set_tests_properties(${stage} PROPERTIES SKIP_REGULAR_EXPRESSION "needs a test host")
 endforeach()

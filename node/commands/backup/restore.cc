@@ -15,6 +15,7 @@
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
+#include "node/store/schema.h"
 #include "node/store/store.h"
 #include "node/store/tombstones.h"
 
@@ -78,6 +79,13 @@ Result<void> PutAuthorityBack(const Config& config, store::Store& store, const B
   return RemoveAll(KeptAuthorityPath(config));
 }
 
+/// This reads whole instances, which needs the columns of this release.
+Result<void> AbandonRestarts(store::Store& store) {
+  if (TRY(store.database.Query("SELECT 1 FROM reservations LIMIT 1")).empty()) return {};
+  TRY(store::Migrate(store.database));
+  return store.restarts.AbandonAll();
+}
+
 struct RestoreFlags {
   std::string file;
   bool replace = false;
@@ -91,7 +99,7 @@ Result<void> RestoreDatabase(const Config& config, const RestoreFlags& flags) {
   if (IsOwnDatabase(config)) TRY(RepublishDatabase(config, *store));
   if (head.schema >= kFirstSchemaWithDeadlines) TRY(store::DistrustDeadlines(store->database));
   if (head.schema >= kFirstSchemaWithGroups) TRY(store->groups.DistrustMembers());
-  if (head.schema >= kFirstSchemaWithRestarts) TRY(store->restarts.AbandonAll());
+  if (head.schema >= kFirstSchemaWithRestarts) TRY(AbandonRestarts(*store));
   TRY(WarnOfNotificationsInDrill(*store));
   fmt::print("Restored cluster {} as of {} (schema version {}). Start its nodes.\n",
              head.cluster_id, head.taken_at, head.schema);

@@ -92,13 +92,13 @@ class Recording(SsoTest):
         self.power_off("moved")
 
     def interrupt_a_move_and_a_resize(self) -> None:
-        """The second node dies just after it has committed the move, and the first one during the resize."""
+        """The second node dies between the commit of the move and its build, and the first one during the resize."""
         first, second = self.nodes
         self.create("committed", "committed")
         self.create("pending", "pending")
         self.power_off("committed", "pending")
         second.stop()
-        second.start(SF_CRASH_AT="replace:record")
+        second.start(SF_CRASH_AT="build:claim")
         self.wait_well()
         self.admin.call("POST", "/instances/committed/set", {"placed_on": second.name})
         second.ended()

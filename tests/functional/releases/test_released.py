@@ -104,6 +104,8 @@ def assert_has(case, then, now, where=""):
     if isinstance(then, (dict, list)) and then:
         for key in then if isinstance(then, dict) else range(len(then)):
             assert_has(case, then[key], now[key], f"{where} {key}")
+    elif where.endswith(" default_disk_quota"):  # It follows the free space of the machine.
+        case.assertGreater(now, 0, where)
     else:
         case.assertEqual(then, now, where)
 

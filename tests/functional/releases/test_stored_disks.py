@@ -36,7 +36,8 @@ class StoredByAnyRelease(SfCommands):
         cls.node = cls.nodes[0]
         cls.unpack()
         cls.views = json.loads((cls.node.storage / "views.json").read_text())
-        cls.node.tool("restore", f"{STORAGE}/backup").check_returncode()
+        done = cls.node.tool("restore", f"{STORAGE}/backup")
+        assert done.returncode == 0, done.stderr
         for node in cls.nodes:
             (node.storage / "node_ip").unlink()  # The node would wait for its old address.
             node.start()
@@ -138,7 +139,8 @@ class StoredByE84c7aec(StoredByAnyRelease, unittest.TestCase):
 
     def test_the_deleted_instance_returns_with_its_disks_and_without_the_port_that_was_closed(self) -> None:
         for source in ("--undo", "open"):
-            self.sf("--async", "block", "instance", "restore", "deleted", source)
+            done = self.run_sf("--async", "block", "instance", "restore", "deleted", source, "--yes")
+            self.assertEqual(0, done.returncode, done.stderr)  # It warns that another instance has its address by now.
             self.assert_disk("deleted", "deleted")
             instance = self.client.show("deleted")
             self.assertEqual(([{"port": 22, "to": 22, "from": [OFFICE]}], 5),
@@ -168,10 +170,10 @@ class StoredByE84c7aec(StoredByAnyRelease, unittest.TestCase):
         for name in ("committed", "pending"):
             self.assert_disk(name, name)
 
-    def test_the_backup_directory_has_a_difference_with_its_bases(self) -> None:
+    def test_the_backup_directory_has_a_difference_with_its_base(self) -> None:
         listed = self.node.tool("backup", "--list", SAVED).stdout
         rows = re.search(r"(?m)^.* snapshot +db/second .*\n(.* base .*\n)+", listed)[0].splitlines()
-        self.assertEqual(3, len(rows), listed)
+        self.assertEqual(2, len(rows), listed)
         with tempfile.TemporaryDirectory(dir=self.node.storage.parent) as folder:
             inside = f"/srv/{pathlib.Path(folder).name}"
             names = ["thin.qcow2", *(re.search(r" base +(\S+)", row)[1] for row in rows[1:])]
