@@ -121,6 +121,8 @@ class Recording(SsoTest):
         self.power_off("db", "rebuilt", "desk")
         wait_for(lambda: len(first.kept()) == 3, 60, "the disks of a deletion, a rebuild and a move are kept")
         first.tool("backup", "--to", SAVED).check_returncode()
+        wait_for(lambda: self.admin.call("GET", "/auth/namespaces/ann/key-history")[0]["last_used_at"], 30,
+                 "her login is recorded")
         views = {path: self.admin.call("GET", path) for path in VIEWS}
         self.interrupt_a_move_and_a_resize()
 
