@@ -100,7 +100,7 @@ class People(SfCommands, SsoTest):
         ann.refused(404, "POST", "/instances", {"name": "never", "image": self.image, "ssh_key": keys["of the admin"],
                                                 "network": [{"network_uuid": "missing"}]})
         # Nor must an earlier removal.
-        self.admin.call("DELETE", f"{own}/keys/{self.ann}")
+        self.admin.call("DELETE", f"{own}/keys/{self.ann}", {"keep_added": True})
         self.invite(self.ann, self.space)
 
         def assert_names(left: dict, *objects: str) -> None:
@@ -121,10 +121,10 @@ class People(SfCommands, SsoTest):
         for name in ("field", "agent"):
             self.admin.call("POST", f"/instances/{self.space}%2F{name}/remove-key", {"ssh_key": keys[name]})
         # No agent has removed the keys from these guests.
-        assert_names(self.admin.call("DELETE", user), "field", "data", "agent", "group")
+        assert_names(self.admin.call("DELETE", user, {"keep_added": True}), "field", "data", "agent", "group")
         for path in (f"/groups/{group}", f"{own}/trust/{friend}",
                      *(f"/instances/{self.space}%2F{name}" for name in ("field", "data", "agent")),
-                     *(f"{own}/keys/{name}" for name in ("script", "derived", "her.other@example.org"))):
+                     *(f"{own}/keys/{name}" for name in ("derived", "her.other@example.org", "script"))):
             self.admin.call("DELETE", path)
         self.admin.refused(404, "DELETE", user)
 
